@@ -225,6 +225,12 @@ func TestDivergence(t *testing.T) {
 		if out := strings.ToLower(r.Output()); !strings.Contains(out, "rpush") || !strings.Contains(out, "wrongtype") {
 			t.Errorf("%s does not say which command has failed, and why:\n%s", kind, r.Output())
 		}
+		if kind == ours { // a full sync repairs the replica
+			harness.InStep(t, p.Server, r.Server)
+			if got := r.Dial(t).Do("TYPE", "here"); got.Str != "list" {
+				t.Errorf("the replica still differs: %q", got.Raw)
+			}
+		}
 		p.do(t, "CONFIG", "RESETSTAT")
 		r.do(t, "CONFIG", "RESETSTAT")
 		if full, failed := p.Info("sync_full"), r.Info("unexpected_error_replies"); full != "0" || failed != "0" {

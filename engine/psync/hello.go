@@ -31,6 +31,12 @@ type Hello struct {
 	// Ask has the primary tell about its history before: Answer.Forked is then known.
 	Ask bool
 
+	// Full asks for a full sync even if the primary could resume from Offset.
+	Full bool
+
+	// Proceed is called before PSYNC with what Ask has found out; its error ends the handshake. It may be nil.
+	Proceed func(*Answer) error
+
 	// Odd is told of an answer that does no harm. It may be nil.
 	Odd func(what string)
 }
@@ -44,6 +50,13 @@ type Answer struct {
 	// Forked is up to where the primary's data is that of the replica's history; not Known: they have nothing in common, or it has not said.
 	Forked uint64
 	Known  bool
+
+	askedID string // the primary's history when it answered Ask
+}
+
+// Contains reports whether the primary's history provably includes everything that the replica has. It needs Hello.Ask.
+func (a *Answer) Contains(h *Hello) bool {
+	return a.Known && a.Forked >= h.Offset && (a.ID == "" || a.ID == a.askedID)
 }
 
 // ErrLater says that the primary cannot serve replicas at the moment.
@@ -67,6 +80,11 @@ func (c *Conn) Greet(h *Hello) (*Answer, error) {
 	a := &Answer{}
 	if h.Ask && h.ID != "" {
 		if err := c.ask(h, a); err != nil {
+			return nil, err
+		}
+	}
+	if h.Proceed != nil {
+		if err := h.Proceed(a); err != nil {
 			return nil, err
 		}
 	}
@@ -144,7 +162,8 @@ func (c *Conn) introduce(h *Hello) error {
 // request is PSYNC.
 func (c *Conn) request(h *Hello, a *Answer) error {
 	words := []string{"PSYNC", "?", "-1"}
-	if h.ID != "" {
+	resume := h.ID != "" && !h.Full
+	if resume {
 		words[1], words[2] = h.ID, strconv.FormatUint(h.Offset+1, 10)
 	}
 	if h.Failover {
@@ -165,7 +184,7 @@ func (c *Conn) request(h *Hello, a *Answer) error {
 			return refusal("PSYNC", text)
 		}
 		return nil
-	case len(f) > 0 && f[0] == "+CONTINUE" && h.ID != "":
+	case len(f) > 0 && f[0] == "+CONTINUE" && resume:
 		if a.Offset = h.Offset; len(f) > 1 {
 			if a.ID = f[1]; len(a.ID) != idBytes {
 				return refusal("PSYNC", text)
@@ -236,6 +255,7 @@ func (c *Conn) ask(h *Hello, a *Answer) error {
 	if err != nil {
 		return err
 	}
+	a.askedID = said["master_replid"]
 	end, former := number(said["master_repl_offset"]), number(said["second_repl_offset"])
 	for _, theirs := range []stretch{{said["master_replid"], end}, {said["master_replid2"], max(former, 1) - 1}} { // it names the first byte that is another
 		for _, ours := range []stretch{{h.ID, h.Offset}, {h.Former, h.FormerEnd}} {

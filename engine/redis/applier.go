@@ -4,6 +4,7 @@ package redis
 
 import (
 	"errors"
+	"fmt"
 	"net"
 
 	"github.com/cachesrv/cachesrv/core"
@@ -26,6 +27,9 @@ type Applier struct {
 
 	// Wrong is told of commands that end with an error. It may be nil.
 	Wrong func(at int64, name string, why error)
+
+	// Strict makes any command that fails end the stream. Applied then stays before it, or before its transaction.
+	Strict bool
 
 	// Seen is told of the commands that are not about data, such as PING and REPLCONF GETACK, when all before them is done. It may be nil.
 	Seen func(words [][]byte)
@@ -235,7 +239,11 @@ func (a *Applier) one(r *replay.Command) error {
 		}
 	case a.late && cmd.flags&pubsub != 0:
 	case a.group != nil:
-		_ = c.queue(cmd) // what cannot be queued fails at EXEC
+		for c.queue(cmd) != nil { // refused only while a script that is overdue holds the keys
+			if err := a.await(); err != nil {
+				return err
+			}
+		}
 		return nil
 	default:
 		err = a.command(cmd, r.From)
@@ -266,6 +274,8 @@ func (a *Applier) command(cmd *command, at int64) error {
 			if err := a.await(); err != nil {
 				return err
 			}
+		case err != nil && a.Strict:
+			return failedAt(at, cmd, err)
 		case err != nil && cmd.flags&mustApply != 0:
 			return &replay.Error{At: at, Why: err}
 		default:
@@ -275,6 +285,10 @@ func (a *Applier) command(cmd *command, at int64) error {
 			return nil
 		}
 	}
+}
+
+func failedAt(at int64, cmd *command, err error) error {
+	return &replay.Error{At: at, Why: fmt.Errorf("%s failed: %w", cmd.full, err)}
 }
 
 func (a *Applier) fails(at int64, cmd *command, err error) {
@@ -319,6 +333,10 @@ func (a *Applier) all(t *transaction, at int64) (wrong error) {
 		c.findKeys(q.cmd)
 		c.w.Out = c.w.Out[:0]
 		if err := c.perform(q.cmd); err != nil {
+			if a.Strict {
+				wrong = failedAt(at, q.cmd, err)
+				break
+			}
 			if a.fails(at, q.cmd, err); q.cmd.flags&mustApply != 0 {
 				wrong = &replay.Error{At: at, Why: err}
 				break

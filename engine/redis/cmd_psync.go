@@ -45,6 +45,9 @@ func (c *client) giveData(from streamWish) error {
 		case from.id != e.changelog.History().ID:
 			return errOtherData
 		}
+		if fault := e.follower.fault(); fault != "" {
+			return replyError("ERR this replica cannot be promoted: " + fault)
+		}
 	} else if err := e.mayGive(c.wish.restore); err != nil {
 		return err
 	}

@@ -44,10 +44,14 @@ var replicationRows = []infoRow{
 		}
 		return f.down
 	})),
-	stat.Gauge("slave_priority", "What Sentinel chooses a new primary by; 0: never this one.", "", asReplicaSetting("replica-priority")),
+	stat.Gauge("slave_priority", "What Sentinel chooses a new primary by; 0: never this one.", "", asReplica(func(f *primaryFigures) any { return f.priority })),
 	stat.Text("slave_read_only", asReplicaFlag("replica-read-only")),
 	stat.Text("replica_announced", asReplicaFlag("replica-announced")),
 	stat.Gauge("repl_discarded_bytes", "Bytes of this server's own history that its primary's data has replaced.", "", asReplica(func(f *primaryFigures) any { return f.discarded })),
+	stat.Gauge("slave_repl_fault", "1 while this replica must not be promoted: it could not apply a write, or refuses a full sync.", "", asReplica(func(f *primaryFigures) any { return flagOf(f.fault != "") })),
+	stat.Text("slave_repl_fault_reason", asReplica(func(f *primaryFigures) any { return unlessEmpty(f.fault) })),
+
+	stat.Text("repl_discarded_file", func(r *reading) any { return unlessEmpty(oneLine(r.e.follower.latestCopy())) }),
 
 	stat.Gauge("connected_slaves", "Replicas that are connected.", "", func(r *reading) any { return len(r.replicas()) }),
 	stat.Gauge("min_slaves_good_slaves", "Replicas that count for min-replicas-to-write.", "", func(r *reading) any {
@@ -103,6 +107,9 @@ type primaryFigures struct {
 	total, done   int64  // bytes of the copy; total is 0 if the primary does not tell
 	discarded     uint64
 	received      int64 // bytes by the present link
+
+	fault    string // see follower.fault
+	priority int64  // replica-priority, or 0 during a fault
 }
 
 func asReplica(read func(f *primaryFigures) any) func(*reading) any {
@@ -123,10 +130,12 @@ func whileCopying(read func(f *primaryFigures) any) func(*reading) any {
 	})
 }
 
-func asReplicaSetting(name string) func(*reading) any {
-	return func(r *reading) any {
-		return asReplica(func(*primaryFigures) any { return r.e.settings.Int(name) })(r)
+// unlessEmpty leaves a field out of INFO while it has nothing to show.
+func unlessEmpty(text string) any {
+	if text == "" {
+		return nil
 	}
+	return text
 }
 
 func asReplicaFlag(name string) func(*reading) any {
@@ -154,7 +163,10 @@ func (f *follower) figures() *primaryFigures {
 		p.up, p.copying = stage == stageConnected, stage == stageSync
 		p.total, p.done = l.total.Load(), conn.Received()-l.from.Load()
 	}
-	p.down = max(time.Now().Unix()-l.since.Load(), 0)
+	p.down = max(time.Now().Unix()-time.Unix(0, l.since.Load()).Unix(), 0)
+	if p.fault = f.fault(); p.fault == "" {
+		p.priority = f.e.settings.Int("replica-priority")
+	}
 	return p
 }
 

@@ -40,6 +40,14 @@ func (t syncTry) rest() time.Duration {
 	return min(longestTry, time.Second<<min(t.n-freeTries, 10))
 }
 
+// again counts one more full sync, which begins now.
+func (t syncTry) again() syncTry {
+	if time.Since(t.last) > forgetTry {
+		t.n = 0
+	}
+	return syncTry{time.Now(), t.n + 1}
+}
+
 // await has a full sync done for a replica.
 func (r *replicas) await(l *replicaLink) {
 	r.mu.Lock()
@@ -139,11 +147,7 @@ func (r *replicas) noteSync(l *replicaLink) {
 	if l.wish.port == 0 {
 		return
 	}
-	t := r.tries[l.name()]
-	if time.Since(t.last) > forgetTry {
-		t.n = 0
-	}
-	r.tries[l.name()] = syncTry{time.Now(), t.n + 1}
+	r.tries[l.name()] = r.tries[l.name()].again()
 }
 
 // syncForm is what a replica is sent. Those that want the same get it together.

@@ -21,6 +21,7 @@ import (
 // go first, and clients get -LOADING.
 type fullCopy struct {
 	l      *link
+	hello  *psync.Hello
 	answer *psync.Answer
 	load   loader
 	direct bool // the old data has gone
@@ -54,7 +55,7 @@ func (l *link) copy(conn *psync.Conn, a *psync.Answer, hello *psync.Hello) error
 		close(done)
 		<-stopped
 	}()
-	c := &fullCopy{l: l, answer: a, db: -1}
+	c := &fullCopy{l: l, hello: hello, answer: a, db: -1}
 	began := time.Now()
 	if err := c.receive(t); err != nil {
 		c.giveUp()
@@ -129,7 +130,7 @@ func (c *fullCopy) told(name, value string) error {
 // makeWay throws the old data away before the new one is there.
 func (c *fullCopy) makeWay(why string) error {
 	e := c.l.e
-	if err := c.l.keepPrecious(); err != nil {
+	if err := c.l.saveUnique(c.hello, c.answer); err != nil {
 		return err
 	}
 	e.log.Warn("The old data goes before the new data has come, and clients are not served meanwhile: "+why, "used", e.store.Memory().Used)
@@ -182,7 +183,7 @@ func (c *fullCopy) takeOver(hello *psync.Hello) error {
 		return err
 	}
 	if !c.direct {
-		if err := c.l.keepPrecious(); err != nil {
+		if err := c.l.saveUnique(c.hello, c.answer); err != nil {
 			return err
 		}
 		c.resume = e.data.Rest()
@@ -207,6 +208,7 @@ func (c *fullCopy) takeOver(hello *psync.Hello) error {
 	}
 	c.kept.Begin()
 	f.inherit(true)
+	f.repaired()
 	c.l.own = false
 	if c.direct {
 		e.data.EndLoading()

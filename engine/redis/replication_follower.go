@@ -40,6 +40,10 @@ type follower struct {
 	precious  bool       // the data is from before there was any replication: it is kept once before it is replaced
 	restored  bool       // it was loaded, with its place in that history, and has not changed since
 	ordered   bool       // a client has said whom to follow, and no full copy has come since
+
+	diverged  string            // why the stream could not be applied; "" again after a full sync or a promotion
+	savedAt   changelog.Stretch // the position of the data in savedFile, so that a retried full sync saves it only once
+	savedFile string            // the latest copy that was saved before a full sync
 }
 
 func newFollower(e *Engine) *follower {
@@ -116,7 +120,7 @@ func (f *follower) follow(l *link, ordered bool) error {
 	l.own = f.inherits() && !e.changelog.History().Foreign
 	f.mu.Lock()
 	f.ordered = ordered
-	l.since.Store(time.Now().Unix())
+	l.since.Store(time.Now().UnixNano())
 	f.link = l
 	f.mu.Unlock()
 	e.settings.Note("replicaof", l.host+" "+strconv.Itoa(l.port))
@@ -166,7 +170,12 @@ func (f *follower) promote() error {
 	}
 	e := f.e
 	f.cut()
-	e.changelog.Promote()
+	if f.hasDiverged() {
+		e.log.Warn("Promoting a replica that could not apply a write from its primary. Its own replicas need a full sync")
+		e.changelog.Interrupt()
+	} else {
+		e.changelog.Promote()
+	}
 	e.expectReplicas()
 	e.changelog.follows(false)
 	e.replicas.drop("the history has another id")
@@ -177,6 +186,8 @@ func (f *follower) promote() error {
 	e.alert.And(^alertReplica)
 	f.mu.Lock()
 	f.link = nil // who reads in INFO that this is a primary can write
+	f.diverged = ""
+	f.precious = f.precious && !f.managed() // from now on the replication history decides whether a copy is needed
 	f.mu.Unlock()
 	e.settings.Note("replicaof", "")
 	return nil

@@ -3,10 +3,8 @@
 package redis
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/cachesrv/cachesrv/engine/changelog"
 )
@@ -94,6 +92,7 @@ func (e *Engine) resumeHistory() {
 
 // startRole makes the server what it is to be, once the data is loaded.
 func (e *Engine) startRole() error {
+	e.follower.findDiscarded()
 	if !e.startsAsReplica() {
 		e.restore()
 		return nil
@@ -140,23 +139,3 @@ func (e *Engine) markRestored(elsewhere bool) {
 }
 
 func (e *Engine) anyKeys() bool { return e.store.Items() > 0 }
-
-// keepPrecious saves data from before there was any replication under a name of its own. A setting that earlier versions have ignored may be all that is behind the copy which replaces it.
-func (l *link) keepPrecious() error {
-	l.f.mu.Lock()
-	precious := l.f.precious
-	l.f.mu.Unlock()
-	if !precious {
-		return nil
-	}
-	e := l.e
-	name := e.data.DataFile(e.settings.Get("dbfilename") + ".before-replication-" + time.Now().UTC().Format("20060102-150405"))
-	if err := e.data.SaveAs(name); err != nil {
-		return fmt.Errorf("the data that was here before cannot be kept, so it is not replaced: %w", err)
-	}
-	e.log.Warn("This server had data of its own before it became a replica. It is kept in a snapshot beside the new data's; remove that if it is not needed", "file", name)
-	l.f.mu.Lock()
-	l.f.precious = false
-	l.f.mu.Unlock()
-	return nil
-}

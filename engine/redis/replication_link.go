@@ -52,11 +52,14 @@ type link struct {
 	conn  atomic.Pointer[psync.Conn]
 	id    atomic.Uint64               // of it, among the server's connections
 	ran   atomic.Pointer[engine.Conn] // counts the commands that came by it; there from stageConnected on
-	since atomic.Int64                // when it went down, Unix seconds
+	since atomic.Int64                // when it went down, Unix ns
 	read  atomic.Uint64               // offset of what has come
 	total atomic.Int64                // bytes of the full copy that comes, 0: not known
 	from  atomic.Int64                // what the connection had received when it began
 	comes atomic.Bool                 // it does
+
+	refusal atomic.Pointer[string] // why a full sync from this primary is refused; nil: it is not
+	repairs syncTry                // full syncs after writes that could not be applied
 
 	tries int    // without success since the last one
 	asked bool   // the primary wants to know the offset
@@ -106,7 +109,7 @@ func (l *link) run() {
 	for !l.over() {
 		err := l.once()
 		if l.stage() == stageConnected {
-			l.since.Store(time.Now().Unix())
+			l.since.Store(time.Now().UnixNano())
 		}
 		l.conn.Store(nil)
 		if l.over() {
@@ -117,12 +120,21 @@ func (l *link) run() {
 		rest := min(firstRest<<min(l.tries, 10), mostRest)
 		l.tries++
 		select {
-		case <-time.After(rest/2 + rand.N(rest)):
+		case <-time.After(max(rest/2+rand.N(rest), l.repairDelay())):
 		case <-l.quit:
 		case <-l.e.data.Stopping():
 		}
 	}
 	l.settle(errOver)
+}
+
+// repairDelay spaces out the full syncs of a replica that diverges again and again, since each one loads the primary.
+func (l *link) repairDelay() time.Duration {
+	if !l.f.hasDiverged() {
+		return 0
+	}
+	l.repairs = l.repairs.again()
+	return l.repairs.rest()
 }
 
 // settle tells whoever waits for a failover how it went.
@@ -137,7 +149,7 @@ func (l *link) settle(err error) {
 // report writes an error to the log; the same one only now and then.
 func (l *link) report(err error) {
 	text := err.Error()
-	if text == l.told && l.tries%32 != 0 {
+	if errors.Is(err, errReplicaFault) || text == l.told && l.tries%32 != 0 {
 		return
 	}
 	l.told = text
@@ -237,8 +249,12 @@ func (l *link) once() error {
 		hello.Address, hello.Port = m.Host(), m.Port() // by which the group knows this server
 	}
 	if l.f.inherits() && (!l.own || log.End() > 0) {
-		hello.ID, hello.Offset, hello.Ask = history.ID, log.End(), l.own
+		hello.ID, hello.Offset, hello.Ask = history.ID, log.End(), l.own || l.f.managed()
 		hello.Former, hello.FormerEnd = history.Former().ID, history.Former().End
+	}
+	hello.Full = l.f.hasDiverged()
+	if l.refusal.Load() != nil { // retry the copy first: the primary need not send its data only to be refused again
+		hello.Proceed = func(a *psync.Answer) error { return l.saveUnique(&hello, a) }
 	}
 	a, err := conn.Greet(&hello)
 	if l.failover && err == nil { // it has taken over, also where it sends all data: there must not be two primaries

@@ -4,7 +4,6 @@ package redis
 
 import (
 	"errors"
-	"fmt"
 	"strconv"
 	"time"
 
@@ -26,7 +25,7 @@ func (l *link) stream(conn *psync.Conn) error {
 	s.to.Seen, s.to.Counts = s.seen, true
 	l.ran.Store(s.to.From(conn.RemoteAddr()))
 	s.to.Idle = func(from, to int64) { s.gaps = append(s.gaps, changelog.Gap{From: uint64(from), To: uint64(to)}) }
-	s.to.Unknown, s.to.Wrong = s.unknown, s.wrong
+	s.to.Strict = true
 	l.read.Store(pos)
 	if err := l.sendAck(conn); err != nil { // before anybody sees the link up: for the primary the replica is online from then on
 		return err
@@ -85,7 +84,6 @@ type streamer struct {
 	buf  []byte
 	fed  int // bytes of buf that the applier has
 	gaps []changelog.Gap
-	odds int // commands that are not known, or have failed
 }
 
 // room is where the next bytes go.
@@ -116,33 +114,15 @@ func (s *streamer) apply() error {
 		s.fed -= done
 		s.buf = s.buf[:copy(s.buf, s.buf[done:])]
 	}
-	if err != nil {
-		l.tries = max(l.tries, 5) // the same will come again
-		return fmt.Errorf("the primary's stream cannot be followed: %w", err)
+	if err != nil && !errors.Is(err, errClosing) {
+		return l.diverge(err)
 	}
-	return nil
+	return err
 }
 
 // seen is told of commands that are not about data.
 func (s *streamer) seen(words [][]byte) {
 	if len(words) > 1 && equalFold(words[0], "replconf") && equalFold(words[1], "getack") {
 		s.l.asked = true
-	}
-}
-
-// mostOdds is how many lines of the log a link gets for commands that are not known, or fail.
-const mostOdds = 20
-
-// wrong is told of a command that has worked on the primary, and fails here: the data is not the same.
-func (s *streamer) wrong(at int64, name string, why error) {
-	s.l.e.replicas.figures.failed.Add(1)
-	if s.odds++; s.odds <= mostOdds {
-		s.l.e.log.Error("== CRITICAL == A command of the primary has failed here: the data differs", "command", name, "offset", at, "error", why)
-	}
-}
-
-func (s *streamer) unknown(at int64, why error) {
-	if s.odds++; s.odds <= mostOdds {
-		s.l.e.log.Error("== CRITICAL == The primary sends a command that this server does not know. It is left out, and the data may differ from here on", "offset", at, "error", why)
 	}
 }
