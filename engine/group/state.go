@@ -26,6 +26,7 @@ type Member struct {
 	Boot     string // names the process: one that starts again has forgotten what it has promised
 	Host     string // where clients and other members reach it
 	Machine  string `json:",omitempty"` // where it runs, if Host does not say that
+	Zone     string `json:",omitempty"` // its availability zone; "": unknown
 	Port     int
 	Control  int    `json:",omitempty"` // the port where other members reach it, if that does not follow from Port
 	TLSPort  int    `json:",omitempty"` // of clients that want TLS, if it has one beside Port
@@ -51,6 +52,9 @@ func (m *Member) Address() string { return net.JoinHostPort(m.Host, strconv.Itoa
 
 // machine is what the member shares with those that are lost with it.
 func (m *Member) machine() string { return cmp.Or(m.Machine, m.Host) }
+
+// zone is the widest failure domain of the member. A host without a zone is a zone of its own.
+func (m *Member) zone() string { return cmp.Or(m.Zone, m.machine()) }
 
 // Lost tells that nobody knows where the member is: somebody else is where it was.
 func (m *Member) Lost() bool { return m.Port == 0 }
@@ -220,62 +224,4 @@ func (s *State) Mostly(list []string) bool {
 		}
 	}
 	return 2*among > servers
-}
-
-// Seats is how many members decide, if so many of them answer: an odd number, since one more would only be one more that can fail.
-func Seats(members, answer int) int {
-	switch {
-	case answer >= 5:
-		return 5
-	case members >= 3:
-		return 3
-	}
-	return 1
-}
-
-// Seats is how many members of a group decide.
-func (s *State) Seats() int { return Seats(len(s.Members), len(s.Members)) }
-
-// Voters chooses the members that decide. One that is down is of no use, one that is lost may never come back, and they are on as many hosts as there are, so that the loss of one host does not stop them.
-// Of the others those in first come first, and after them who shares a host with most of these. Beyond that, those that vote now stay.
-func Voters(members []Member, first, now, down []string) (ids []string) {
-	type candidate struct {
-		*Member
-		down, later, new int // 0: it is not
-	}
-	isFirst := map[string]bool{}
-	for _, id := range first {
-		isFirst[id] = true
-	}
-	var list []candidate
-	answer, firsts, on := 0, map[string]int{}, map[string]int{} // the latter two by host: how many are first, and how many vote
-	for i := range members {
-		c := candidate{Member: &members[i], later: 1, new: 1}
-		if c.Lost() {
-			continue
-		}
-		if isFirst[c.ID] {
-			c.later = 0
-			firsts[c.machine()]++
-		}
-		if slices.Contains(now, c.ID) {
-			c.new = 0
-		}
-		if slices.Contains(down, c.ID) {
-			c.down = 1
-		} else {
-			answer++
-		}
-		list = append(list, c)
-	}
-	for range min(Seats(len(list), answer), len(list)) {
-		best := slices.MinFunc(list, func(a, b candidate) int {
-			at, bt := a.machine(), b.machine()
-			return cmp.Or(a.down-b.down, on[at]-on[bt], a.later-b.later, firsts[bt]-firsts[at], a.new-b.new)
-		})
-		ids = append(ids, best.ID)
-		on[best.machine()]++
-		list = slices.DeleteFunc(list, func(c candidate) bool { return c.ID == best.ID })
-	}
-	return ids
 }

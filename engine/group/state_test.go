@@ -211,6 +211,25 @@ func TestVoters(t *testing.T) {
 	}
 }
 
+// TestVotersSurviveTheLossOfAZone: members are named by their zone and a number, and each has a host of its own.
+func TestVotersSurviveTheLossOfAZone(t *testing.T) {
+	for _, c := range []struct{ members, now, want string }{
+		{"a1 a2 a3 b1 b2 b3 c1 c2 c3", "a1 a2 a3 b1 c1", "a1 a2 b1 b2 c1"},
+		{"a1 a2 a3 b1 c1", "a1 a2 a3 b1 c1", "a1 b1 c1"}, // any five would have their quorum in zone a
+		{"a1 a2 b1 c1", "a1 a2 b1", "a1 b1 c1"},
+		{"a1 a2 a3 b1 b2", "", "a1 a2 a3 b1 b2"}, // nothing survives the loss of one zone of two
+	} {
+		var members []Member
+		for _, id := range strings.Fields(c.members) {
+			members = append(members, Member{ID: id, Host: id, Zone: id[:1], Port: 1})
+		}
+		got := Voters(members, nil, strings.Fields(c.now), nil)
+		if slices.Sort(got); strings.Join(got, " ") != c.want {
+			t.Errorf("of %s, with %s voting, %v vote instead of %s", c.members, c.now, got, c.want)
+		}
+	}
+}
+
 // TestAGroupIsOfOneEngine: a memcached would take nothing from a redis. Arbiters vote for both.
 func TestAGroupIsOfOneEngine(t *testing.T) {
 	join := func(s *State, id, engine string, port int) (*State, error) {
