@@ -3,7 +3,7 @@
 package engine
 
 func (s *Server) newBackend() (backend, error) {
-	if s.opts.Portable {
+	if s.opts.Portable || s.opts.System != nil {
 		return newPortable(s), nil
 	}
 	return newFleet(s)

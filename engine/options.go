@@ -27,6 +27,7 @@ type Options struct {
 	Unread        time.Duration  // a client that took nothing of its replies for so long does not take them; 0: 5 s. See Limits.WaitAt
 	Portable      bool           // use net.Conn and a goroutine per connection
 	HandOver      time.Duration  // a command running longer than this loses its loop to a spare thread; 0: 20 ms
+	System        System         // nil: the real host; any other implies Portable
 	Log           hclog.Logger
 }
 

@@ -47,7 +47,7 @@ func (b *streams) number() int { return 0 }
 
 func (b *streams) listen(network, address string, o listenOptions) (*listener, error) {
 	if network != "unix" {
-		ln, err := net.Listen(network, address)
+		ln, err := b.srv.System().Listen(network, address)
 		if err != nil {
 			return nil, err
 		}

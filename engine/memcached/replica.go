@@ -183,7 +183,7 @@ func (r *replica) once(ctx context.Context) error {
 func (r *replica) connect(ctx context.Context, patience time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	conn, err := engine.Connect(ctx, r.e.conf.Get("bind-source-addr"), r.primary)
+	conn, err := r.e.server.Load().System().Dial(ctx, r.e.conf.Get("bind-source-addr"), r.primary)
 	if err != nil || !r.e.conf.Bool("tls-replication") {
 		return conn, err
 	}

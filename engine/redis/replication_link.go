@@ -182,7 +182,7 @@ func (l *link) endWith() (ctx context.Context, release func()) {
 
 // connect makes a connection.
 func (l *link) connect(ctx context.Context) (net.Conn, error) {
-	conn, err := engine.Connect(ctx, l.e.settings.Get("bind-source-addr"), l.address())
+	conn, err := l.e.server.Load().System().Dial(ctx, l.e.settings.Get("bind-source-addr"), l.address())
 	if err != nil || !l.e.settings.Bool("tls-replication") {
 		return conn, err
 	}
