@@ -72,7 +72,7 @@ func (k *Keeper) Clear() {
 // first: the connection is the first to see the new certificate. Reading them costs a look at four files, once a second at most.
 func (k *Keeper) Config() *tls.Config {
 	now, last := time.Now().UnixNano(), k.looked.Load()
-	if now-last >= int64(k.every) && k.looked.CompareAndSwap(last, now) {
+	if (now-last >= int64(k.every) || now < last) && k.looked.CompareAndSwap(last, now) { // now < last: the clock was set back
 		k.refresh(false)
 	}
 	return k.current.Load()

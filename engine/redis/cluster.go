@@ -5,7 +5,6 @@ package redis
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -157,25 +156,6 @@ func (n *clusterNode) options(join []string) (*member.Options, error) {
 	var err error
 	o.Keys, err = n.keys(o)
 	return o, err
-}
-
-// keys let nodes know each other. Who knows the password of the data may as well join; where there is none, and everybody is let in to the data, a secret would protect nothing.
-func (n *clusterNode) keys(o *member.Options) (*member.Keys, error) {
-	s := n.e.settings
-	secret := s.Get("group-secret")
-	if secret == "" && !s.Bool("tls-cluster") {
-		if secret = s.Get("masterauth"); secret == "" && s.Get("requirepass") == "" && !s.Bool("protected-mode") {
-			return member.SecretKeys(o.Group, "")
-		}
-	}
-	if secret != "" {
-		return member.SecretKeys(o.Group, secret)
-	}
-	keys, err := n.e.memberKeys(o)
-	if err != nil && !s.Bool("tls-cluster") {
-		err = fmt.Errorf("%w. masterauth is such a secret, too: the same on all nodes", err)
-	}
-	return keys, err
 }
 
 // isCalled takes note of this node's id.

@@ -9,7 +9,6 @@ import (
 
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/engine"
-	"github.com/cachesrv/cachesrv/engine/certs"
 	"github.com/cachesrv/cachesrv/engine/group"
 	"github.com/cachesrv/cachesrv/engine/group/member"
 )
@@ -243,16 +242,4 @@ func (e *Engine) memberOptions() (*member.Options, error) {
 		o.Server, o.Engine = &e.group, e.Name()
 	}
 	return o, nil
-}
-
-// certificates are the server's, by which members know each other.
-func (e *Engine) certificates() certs.Files {
-	s := e.settings
-	return certs.Files{Cert: s.Get("tls-cert-file"), Key: s.Get("tls-key-file"), KeyPass: s.Get("tls-key-file-pass"),
-		CA: s.Get("tls-ca-cert-file"), CADir: s.Get("tls-ca-cert-dir"), Protocols: s.Get("tls-protocols")}
-}
-
-// memberKeys makes keys for the nodes of a cluster.
-func (e *Engine) memberKeys(o *member.Options) (*member.Keys, error) {
-	return o.KeysOf(e.settings.Get("group-secret"), e.certificates())
 }
