@@ -130,7 +130,7 @@ func (s *State) change(c *Change) error {
 	switch c.Action {
 	case group.Forget:
 		return s.forget(sh, c)
-	case group.Admit, group.Drop, group.Promote:
+	case group.Admit, group.Drop, group.Promote, group.Upgrade:
 		return s.shardChange(sh, c)
 	case Down, Up:
 		if s.IsDown(c.ID) == (c.Action == Down) {

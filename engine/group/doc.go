@@ -1,11 +1,17 @@
-// Package group decides which server of a group takes writes. It has no I/O, no clock and no randomness of its own: times and messages are given to it.
+// Package group decides which server of a group accepts writes. It has no I/O, no clock and no randomness: the caller
+// passes in times and messages. docs/failover.md states the invariants that these rules maintain.
 //
-// State is what the members agree on by consensus: who they are, who is the primary, and which replicas are in step, so that they may take over. It changes only by
-// Changes, in the order of the log.
+// State is what the members agree on through Raft: who they are, which one is the primary, and which replicas are in
+// sync. It changes only by Changes, in the order of the log.
 //
-// Node is one member's part. The primary sends beacons to all replicas, and takes writes only as long as every replica in step has acknowledged one lately: that is
-// its lease. A replica that has acknowledged none for longer than a lease knows that the primary has stopped, and claims its place. A replica that does not answer
-// is first put out of step, by a Change; then the primary needs it no more. So the log decides who of the two comes first.
+// Node is one member's part. The primary sends heartbeats to all other servers, and each acknowledgement is a promise
+// not to claim its role for a while. The primary holds a lease while
+//   - every in-sync replica has acknowledged a recent heartbeat, and
+//   - every other server with a copy of the data has done so too, or the Raft leader has granted a lease instead.
 //
-// Election is the part of the member that leads the consensus: it chooses among those that claim.
+// So an in-sync replica can be promoted as soon as its own promise has expired, and any other copy when the leader's
+// grant has expired too. The primary drops a silent replica from the in-sync set by a Change, and the order of the log
+// decides between that and the replica's promotion.
+//
+// Election is the Raft leader's part: it compares the Positions of the servers and chooses the next primary.
 package group

@@ -1,99 +1,297 @@
-// Election: the choice among members that claim the primary's place.
+// Election: the choice of the next primary.
 
 package group
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
+	"slices"
 	"time"
 )
 
-// Election belongs to the member that leads the consensus.
+// Claim is a server's request to become the primary. It acknowledges no heartbeat until the group has decided, and
+// repeats the claim meanwhile. With Passive it is only a report of the server's data.
+type Claim struct {
+	ID       string
+	Term     uint64
+	Revision uint64
+	Proven   bool   // the primary's process has exited, or there is no primary
+	HasData  bool   // the server has any keys
+	Offset   uint64 // in the replication stream
+	Priority int    // the lowest first; 0: never promote it
+
+	Position *Position `json:",omitempty"` // nil from earlier releases
+	Seen     *Sighting `json:",omitempty"` // of the former primary
+	Passive  bool      `json:",omitempty"` // the server still honours the primary's lease
+	Unfit    bool      `json:",omitempty"` // it is stopping, or has a fault
+	Sync     bool      `json:",omitempty"` // replication-durability is sync
+	Stopped  bool      `json:",omitempty"` // it was the primary of Term, and has loaded the data that its Stop names
+	Durable  bool      `json:",omitempty"` // it has loaded a log that is flushed to disk before every reply
+	Force    bool      `json:",omitempty"` // an operator wants this server, whatever is lost
+}
+
+// empty reports that the server has nothing to lose. One that was emptied by a client still has a history.
+func (c *Claim) empty() bool { return !c.HasData && !c.known() }
+
+// known reports whether the data belongs to a replication history.
+func (c *Claim) known() bool {
+	if c.Position == nil {
+		return c.Offset > 0
+	}
+	return c.Position.History != ""
+}
+
+// exceeds reports whether c has all data of o, and more.
+func (c *Claim) exceeds(o *Claim) bool {
+	return o.empty() && !c.empty() || c.Position.Contains(o.Position) && !o.Position.Contains(c.Position)
+}
+
+// Election belongs to the Raft leader.
 type Election struct {
 	term   uint64
 	since  time.Duration // of the first claim
-	claims map[string]Claim
+	claims map[string]received
 }
 
-// How long others are waited for that might be better, from the first claim on.
+type received struct {
+	Claim
+	at time.Duration
+}
+
+// How long an election waits for servers that have not reported and might have more data, from the first claim on.
 const (
-	awaitEqual = 150 * time.Millisecond // replicas in step, if one has claimed
-	awaitAny   = 3 * time.Second        // any server, if all have started anew
-	awaitBest  = 10 * time.Second       // one in step, if none has claimed
+	awaitEqual = 150 * time.Millisecond // it is unlikely that they have more
+	awaitAny   = 3 * time.Second        // they may well have more
+	awaitBest  = 10 * time.Second       // the primary has restarted, and an in-sync replica is missing
 )
 
-// Claim takes one in.
+// claimLife is how long a claim counts: its server may have crashed since.
+const claimLife = 2 * time.Second
+
+// Claim records a claim or a report.
 func (e *Election) Claim(now time.Duration, c Claim) {
-	if c.Term != e.term || len(e.claims) == 0 {
-		e.term, e.since, e.claims = c.Term, now, map[string]Claim{}
+	if c.Term < e.term {
+		return
 	}
-	e.claims[c.ID] = c
+	e.expire(now)
+	if c.Term != e.term || len(e.claims) == 0 {
+		e.term, e.since, e.claims = c.Term, now, map[string]received{}
+	}
+	e.claims[c.ID] = received{c, now}
 }
 
-// Choose gives the change that ends the election, nil as long as there is none to be made. silent are members that have not been heard of lately.
-func (e *Election) Choose(now time.Duration, s *State, silent []string) *Change {
-	maps.DeleteFunc(e.claims, func(id string, c Claim) bool {
-		m := s.Find(id)
-		return m == nil || c.Term != s.Term || c.Revision != m.Revision || s.Primary != "" && !m.InStep
-	})
-	var best *Claim
-	ready, absent, servers := 0, 0, 0 // replicas in step that have claimed, or have not; all servers
+func (e *Election) expire(now time.Duration) {
+	maps.DeleteFunc(e.claims, func(_ string, c received) bool { return now-c.at > claimLife })
+}
+
+// valid returns the claims and reports that still count, in the order of the members, or none if all are passive.
+func (e *Election) valid(now time.Duration, s *State) (list []*Claim) {
+	e.expire(now)
 	for i := range s.Members {
 		m := &s.Members[i]
-		if m.Arbiter {
-			continue
-		}
-		servers++
-		c, has := e.claims[m.ID]
-		switch {
-		case has && m.InStep:
-			ready++
-		case m.InStep:
-			absent++
-		}
-		never := c.Priority == 0 && m.ID != s.Last
-		if s.Term == 0 { // whoever founds a group may have data, the others come to get it
-			never = servers > 1
-		}
-		if has && !never && (best == nil || s.better(&c, best) < 0) {
-			best = &c
+		if c, ok := e.claims[m.ID]; ok && c.Term == s.Term && c.Revision == m.Revision && m.ID != s.Primary {
+			list = append(list, &c.Claim)
 		}
 	}
-	if best == nil {
+	if !slices.ContainsFunc(list, func(c *Claim) bool { return !c.Passive }) {
+		clear(e.claims)
 		return nil
 	}
-	patience := awaitAny
-	switch {
-	case ready > 0 && absent == 0, len(e.claims) == servers:
-		patience = 0
-	case ready > 0:
-		patience = awaitEqual
-	case absent > 0:
-		patience = awaitBest
-	}
-	if now-e.since < patience {
-		return nil
-	}
-	return &Change{Action: Promote, ID: best.ID, Term: best.Term, Revision: best.Revision, Proven: best.Proven, Silent: silent}
+	return list
 }
 
-// better orders claims: who is in step, who has data, who was the primary, then the priority, the longest stream, and the id.
-func (s *State) better(a, b *Claim) int {
-	first := func(yes func(c *Claim) bool) int {
-		switch {
-		case yes(a) == yes(b):
-			return 0
-		case yes(a):
-			return -1
+// Progress reports whether any server claims the role, and whether an in-sync one does. missing are the replicas that
+// have not claimed it and should be asked for a report.
+func (e *Election) Progress(now time.Duration, s *State) (claimed, inSync bool, missing []Member) {
+	list := e.valid(now, s)
+	for _, m := range s.Members {
+		switch c := find(list, m.ID); {
+		case c != nil && !c.Passive:
+			inSync = inSync || m.InStep
+		case !m.Arbiter && !m.Lost() && m.ID != s.Primary:
+			missing = append(missing, m)
 		}
-		return 1
 	}
+	return len(list) > 0, inSync, missing
+}
+
+func find(list []*Claim, id string) *Claim {
+	if i := slices.IndexFunc(list, func(c *Claim) bool { return c.ID == id }); i >= 0 {
+		return list[i]
+	}
+	return nil
+}
+
+// Outcome is the state of an election. At most one field is set; none means that it needs more time.
+type Outcome struct {
+	Change  *Change // ends it. If it is Fenced and not Proven, the caller must first make sure that no grant is running
+	Await   string  // the best server has not claimed the role yet, and is to be asked to
+	Blocked string  // why no server can be promoted until another one returns or an operator forces it
+}
+
+// Choose returns the change that ends the election, nil while there is none.
+//
+// Deprecated: use Decide. silent has no effect.
+func (e *Election) Choose(now time.Duration, s *State, silent []string) *Change {
+	return e.Decide(now, s, nil).Change
+}
+
+// Decide chooses the server with the most data. seen is the leader's own sighting of the former primary, if any.
+func (e *Election) Decide(now time.Duration, s *State, seen *Sighting) Outcome {
+	b := ballot{s: s, claims: e.valid(now, s), seen: seen}
+	if len(b.claims) == 0 {
+		return Outcome{}
+	}
+	if i := slices.IndexFunc(b.claims, func(c *Claim) bool { return c.Force && !c.Passive }); i >= 0 {
+		return Outcome{Change: b.promotion(b.claims[i])}
+	}
+	best := b.best()
+	if best == nil {
+		return Outcome{Blocked: "no reachable replica may be promoted"}
+	}
+	if why := b.objection(best); why != "" {
+		return Outcome{Blocked: why}
+	}
+	switch {
+	case best.Passive:
+		return Outcome{Await: best.ID}
+	case now-e.since < b.patience(best):
+		return Outcome{}
+	}
+	return Outcome{Change: b.promotion(best)}
+}
+
+// ballot is what one decision is based on.
+type ballot struct {
+	s      *State
+	claims []*Claim
+	seen   *Sighting
+}
+
+// eligible reports whether a server may be promoted without an operator.
+func (b *ballot) eligible(c *Claim) bool {
+	s := b.s
+	if s.Term == 0 { // the founder may have data, and the others join to get it
+		return !c.Unfit && s.Members[slices.IndexFunc(s.Members, func(m Member) bool { return !m.Arbiter })].ID == c.ID
+	}
+	m := s.Find(c.ID)
+	return !c.Unfit && (c.Priority != 0 || c.ID == s.Last) && (s.Primary == "" || m.InStep || m.Synced > 0)
+}
+
+// best is the eligible server that no other one exceeds; among several, the first in the order of compare.
+func (b *ballot) best() (best *Claim) {
+	for _, c := range b.claims {
+		exceeded := slices.ContainsFunc(b.claims, func(o *Claim) bool { return b.eligible(o) && o.exceeds(c) })
+		if b.eligible(c) && !exceeded && (best == nil || b.compare(c, best) < 0) {
+			best = c
+		}
+	}
+	return best
+}
+
+// compare orders servers whose data is equal or has diverged: the one that followed the later primary comes first.
+func (b *ballot) compare(x, y *Claim) int {
+	mx, my := b.s.Find(x.ID), b.s.Find(y.ID)
 	return cmp.Or(
-		first(func(c *Claim) bool { return s.Find(c.ID).InStep }),
-		first(func(c *Claim) bool { return c.HasData }),
-		first(func(c *Claim) bool { return c.ID == s.Last }),
-		cmp.Compare(a.Priority, b.Priority),
-		cmp.Compare(b.Offset, a.Offset),
-		cmp.Compare(a.ID, b.ID),
+		prefer(mx.InStep, my.InStep),
+		prefer(mx.Synced > 0, my.Synced > 0),
+		prefer(x.known(), y.known()),
+		cmp.Compare(my.Synced, mx.Synced),
+		cmp.Compare(y.Offset, x.Offset),
+		prefer(x.ID == b.s.Last, y.ID == b.s.Last),
+		cmp.Compare(x.Priority, y.Priority),
+		prefer(!x.Passive, !y.Passive),
+		cmp.Compare(x.ID, y.ID),
 	)
+}
+
+// current reports whether a server has as much as an in-sync replica, or is the former primary with all its data.
+func (b *ballot) current(c *Claim) bool {
+	return c.ID == b.s.Last && (c.Stopped || c.Durable) || slices.ContainsFunc(b.claims, func(o *Claim) bool {
+		return b.s.Find(o.ID).InStep && !o.Unfit && (o == c || c.Position.Contains(o.Position))
+	})
+}
+
+// absent returns the first server without a report that satisfies a condition, nil if there is none.
+func (b *ballot) absent(is func(m *Member) bool) *Member {
+	for i := range b.s.Members {
+		if m := &b.s.Members[i]; !m.Arbiter && find(b.claims, m.ID) == nil && is(m) {
+			return m
+		}
+	}
+	return nil
+}
+
+// objection says why promoting a server would lose writes that must not be lost, "" if it would not.
+func (b *ballot) objection(c *Claim) string {
+	former := b.s.Former()
+	if slices.ContainsFunc(b.claims, func(o *Claim) bool { return o.Sync }) {
+		if b.current(c) {
+			return ""
+		}
+		holder := b.absent(func(m *Member) bool { return m.ID == former || m.InStep || m.Synced > 0 })
+		if i := slices.IndexFunc(b.claims, func(o *Claim) bool { return o.exceeds(c) }); i >= 0 {
+			holder = b.s.Find(b.claims[i].ID)
+		}
+		if holder == nil { // no other copy exists, so waiting would save nothing
+			return ""
+		}
+		return fmt.Sprintf("no candidate is known to have every acknowledged write; waiting for %s", holder.name())
+	}
+	p := b.absent(func(m *Member) bool { return m.ID == former })
+	if p == nil {
+		return ""
+	}
+	sightings, witnessed := []*Sighting{b.seen}, b.current(c)
+	for _, o := range b.claims {
+		sightings = append(sightings, o.Seen)
+	}
+	for _, seen := range sightings {
+		if seen != nil && seen.Stop != nil && seen.Stop.Term == b.s.Term && !c.Position.Contains(&seen.Stop.Position) {
+			return fmt.Sprintf("the primary %s was stopped with writes that no candidate has; waiting for it", p.name())
+		}
+		witnessed = witnessed || seen != nil
+	}
+	if !witnessed && b.s.Level > 0 { // it may have been stopped last, when no member was left to notify
+		return fmt.Sprintf("the primary %s has not been seen since the other members started, and may have newer writes; waiting for it", p.name())
+	}
+	return ""
+}
+
+// patience is how long servers without a report are waited for before c is promoted.
+func (b *ballot) patience(c *Claim) time.Duration {
+	inSync := b.absent(func(m *Member) bool { return m.InStep }) != nil
+	other := b.absent(func(m *Member) bool { return m.ID != b.s.Primary }) != nil
+	replica := b.current(c) && c.ID != b.s.Last
+	switch {
+	case !other, replica && !inSync:
+		return 0
+	case replica, c.Stopped, b.s.Primary != "" && !inSync:
+		return awaitEqual
+	case inSync && b.s.Primary == "":
+		return awaitBest
+	}
+	return awaitAny
+}
+
+// promotion is the change that promotes c. In-sync replicas that can continue from its data stay in sync, so that the
+// new primary can be replaced at once.
+func (b *ballot) promotion(c *Claim) *Change {
+	change := &Change{Action: Promote, ID: c.ID, Term: c.Term, Revision: c.Revision, Proven: c.Proven}
+	change.Fenced = b.s.Primary != "" && !b.s.Find(c.ID).InStep
+	for _, o := range b.claims {
+		if b.s.Level > 0 && o != c && b.s.Find(o.ID).InStep && !o.Unfit && c.Position.Contains(o.Position) {
+			change.Keep = append(change.Keep, o.ID)
+		}
+	}
+	return change
+}
+
+// name is how messages refer to a member.
+func (m *Member) name() string {
+	if m.Lost() {
+		return m.ID
+	}
+	return m.Address()
 }

@@ -1,70 +1,107 @@
-// Node: one member's part. It says what the member promises, and may do.
+// Node: what one member has promised, and what it may do.
 
 package group
 
 import "time"
 
-// All times are readings of the member's own clock, which may start anywhere and must not stand still while the process does. Clocks may run up to a tenth faster
-// or slower than others.
+// All times are readings of the member's monotonic clock, which may start anywhere. Clocks may run up to a tenth
+// faster or slower than others.
 const (
-	// BeaconPeriod is how often the primary sends a beacon to every other server.
+	// BeaconPeriod is how often the primary sends a heartbeat to every other server.
 	BeaconPeriod = 200 * time.Millisecond
 
-	// Lease is for how long after a beacon its acknowledgement lets the primary take writes.
+	// Lease is for how long after a heartbeat its acknowledgement lets the primary accept writes.
 	Lease = 2 * time.Second
 
-	// dropAfter is the silence after which the primary wants a replica out of step: early enough for a Change before the lease ends.
+	// ShortLease replaces Lease for sending replies under synchronous replication. When it expires replies only wait,
+	// so it can be short, and a replica that finds the primary's port closed can claim its role that much sooner.
+	ShortLease = 500 * time.Millisecond
+
+	// dropAfter is the silence after which the primary drops a replica: early enough for a Change before the lease ends.
 	dropAfter = Lease / 2
 
-	// silence is how long a replica waits, after its last acknowledgement, until it takes the lease for over.
+	// silence is how long a replica waits, after its last acknowledgement, until it considers the lease expired.
 	silence = Lease * 5 / 4
 )
 
-// Forever is a lease that nobody has to renew.
+// Forever is a lease that needs no renewal.
 const Forever = time.Duration(1<<63 - 1)
 
-// Node belongs to one process. Its methods must not be called at the same time.
+// Expiry is how long after granting a lease of some length its grantor considers it expired.
+func Expiry(lease time.Duration) time.Duration { return lease * 5 / 4 }
+
+// Node belongs to one process. Its methods must not be called concurrently.
 type Node struct {
 	id, boot string
 	state    *State
+	timeout  time.Duration // see SetTimeout
+	grace    time.Duration // until when silence is not held against others: see Resumed and Acknowledge
 
-	// Of the primary, by member:
-	acked map[string]time.Duration // when the latest beacon was sent that it has acknowledged
-	asked map[string]uint64        // its revision when it was to be in step
-	bound map[string]uint64        // its revision when replies began to wait for it
+	// As the primary:
+	began   time.Duration     // when it learned of the term
+	acks    map[string]ack    // by member
+	asked   map[string]uint64 // by member: its revision when it was to be in sync
+	bound   map[string]uint64 // by member: its revision when replies began to wait for it
+	granted ack               // the Raft leader's
+	valid   time.Duration     // see Suspended
 
-	// Of a replica:
-	heard   time.Duration // when it last acknowledged a beacon
-	ended   string        // a primary's process that is known to have ended
-	claimed moment        // when it has claimed the primary's place
+	yielded   moment // when it offered its role to a replica: the term, and the replica's revision
+	successor string // that replica
+	offered   time.Duration
 
-	yielded moment // when the primary has offered its place to a replica: the term, and the replica's revision
-	heir    string // that replica
-	offered time.Duration
+	// As a replica:
+	heard    time.Duration // when it last acknowledged a heartbeat, or learned of a new primary
+	promised time.Duration // until when the primary may send replies because of its acknowledgements
+	ended    string        // a primary's process that is known to have exited
+	refused  string        // one whose port refuses connections, which may be a firewall's doing
+	claimed  moment        // when it stopped acknowledging heartbeats
+	forced   moment        // when an operator told it to take over
 }
 
-// moment is a member at a certain time in the log.
+// ack is the latest acknowledged heartbeat of one replica, or the latest grant.
+type ack struct{ sent, until time.Duration }
+
+// moment is a member at a certain point in the log.
 type moment struct{ term, revision uint64 }
 
-// NewNode makes the part of a process that has just started. The one before it may have acknowledged a beacon until now.
+// NewNode makes the part of a process that has just started. The one before it may have acknowledged a heartbeat until
+// now.
 func NewNode(id, boot string, now time.Duration) *Node {
-	return &Node{id: id, boot: boot, state: &State{}, acked: map[string]time.Duration{}, asked: map[string]uint64{}, bound: map[string]uint64{}, heard: now}
+	return &Node{id: id, boot: boot, state: &State{}, heard: now, promised: now + silence,
+		acks: map[string]ack{}, asked: map[string]uint64{}, bound: map[string]uint64{}}
 }
 
-// State is what the member knows to be agreed.
+// State is the latest state that the member knows.
 func (n *Node) State() *State { return n.state }
 
-// Learn tells of a newer state.
-func (n *Node) Learn(s *State) {
+// Learn is LearnAt without restarting the timeouts for a new primary.
+//
+// Deprecated: use LearnAt.
+func (n *Node) Learn(s *State) { n.LearnAt(n.heard, s) }
+
+// LearnAt passes in a newer state. A new primary and its replicas get the full timeouts to reach each other.
+func (n *Node) LearnAt(now time.Duration, s *State) {
 	if s.Term != n.state.Term {
-		clear(n.acked)
+		clear(n.acks)
 		clear(n.asked)
 		clear(n.bound)
+		n.began, n.heard, n.granted = now, now, ack{}
 	}
 	n.state = s
 }
 
-// self is this member, nil until the group knows of this process.
+// SetTimeout makes a replica wait at least so long for a silent primary. One whose port is closed is not waited for.
+func (n *Node) SetTimeout(d time.Duration) { n.timeout = d }
+
+// Resumed reports that this process has been paused. The silence of others may be its own doing, so they get time to
+// respond.
+func (n *Node) Resumed(now time.Duration) { n.grace = now + dropAfter/2 }
+
+// Suspended reports that the wall clock has jumped ahead of the monotonic clock. The host may have been suspended for
+// longer than a lease, so only heartbeats sent from now on count.
+func (n *Node) Suspended(now time.Duration) { n.valid = now }
+
+// self is this member, nil until the group knows this process.
 func (n *Node) self() *Member {
 	if m := n.state.Find(n.id); m != nil && m.Boot == n.boot {
 		return m
@@ -72,182 +109,25 @@ func (n *Node) self() *Member {
 	return nil
 }
 
-// Joined tells whether the group knows of this process.
+// Joined reports whether the group knows this process.
 func (n *Node) Joined() bool { return n.self() != nil }
 
-// Leads tells whether this member is the primary, whatever its lease says.
+// Leads reports whether this member is the primary, with or without a lease.
 func (n *Node) Leads() bool { return n.state.Primary == n.id && n.self() != nil }
 
-// Until tells up to when the member may take writes; 0: it may not. It has to be asked again after everything that it is told.
-func (n *Node) Until() time.Duration {
-	if !n.Leads() || n.Yields() {
-		return 0
-	}
-	until := Forever
-	for i := range n.state.Members {
-		if m := &n.state.Members[i]; n.mayTakeOver(m) {
-			until = min(until, n.acked[m.ID]+Lease)
-		}
-	}
-	return until
-}
-
-// Yield gives the change by which a replica in step takes the primary's place, which wants that; nil: it is not in step. The primary takes no writes until the group
-// has decided, be it by a Drop of that replica.
-func (n *Node) Yield(now time.Duration, id string) *Change {
-	m := n.state.Find(id)
-	if m == nil || !n.Leads() || !m.InStep {
-		return nil
-	}
-	n.heir, n.yielded, n.offered = id, moment{n.state.Term, m.Revision}, now
-	return &Change{Action: Promote, ID: id, Term: n.state.Term, Revision: m.Revision, Proven: true}
-}
-
-// Yields tells whether the primary has offered its place, and the group has not decided.
-func (n *Node) Yields() bool {
-	m := n.state.Find(n.heir)
-	return m != nil && n.yielded == moment{n.state.Term, m.Revision}
-}
-
-// mayTakeOver tells whether a replica is in step, or may be so without this member knowing it yet.
-func (n *Node) mayTakeOver(m *Member) bool {
-	return m.ID != n.id && (m.InStep || n.asked[m.ID] == m.Revision)
-}
-
-// Beacon is what the primary sends to all other servers, and what it gets back if they follow it.
-type Beacon struct {
-	Term uint64
-	Sent time.Duration // on the primary's clock
-}
-
-// Beacon gives the next one; false: this is no primary.
-func (n *Node) Beacon(now time.Duration) (Beacon, bool) {
-	return Beacon{n.state.Term, now}, n.Leads()
-}
-
-// Acknowledge tells whether a replica acknowledges a beacon, which is a promise to wait. It must be asked before the acknowledgement is sent.
-func (n *Node) Acknowledge(now time.Duration, b Beacon) bool {
-	m := n.self()
-	if m == nil || b.Term != n.state.Term || n.Leads() || n.claimed == (moment{n.state.Term, m.Revision}) {
-		return false
-	}
-	n.heard = now
-	return true
-}
-
-// Renounce has this member acknowledge no beacon any more until the group has decided something about it. It gives for how long the primary may still have a lease by those that it has acknowledged.
-func (n *Node) Renounce(now time.Duration) time.Duration {
-	if m := n.self(); m != nil {
-		n.claimed = moment{n.state.Term, m.Revision}
-	}
-	return max(n.heard+silence-now, 0)
-}
-
-// Acked tells the primary of an acknowledgement.
-func (n *Node) Acked(id string, b Beacon) {
-	if b.Term == n.state.Term {
-		n.acked[id] = max(n.acked[id], b.Sent)
-	}
-}
-
-// Bind has replies wait for a replica, where they do that at all, before it is in step: nothing may be acknowledged behind its back. It tells whether that is new.
-func (n *Node) Bind(id string) bool {
-	m := n.state.Find(id)
-	if m == nil || n.bound[id] == m.Revision {
-		return false
-	}
-	n.bound[id] = m.Revision
-	return true
-}
-
-// Unbind ends that for a replica that is not in step, and does not answer well.
-func (n *Node) Unbind(id string) { delete(n.bound, id) }
-
-// Needed are the replicas that replies wait for.
-func (n *Node) Needed() (list []*Member) {
-	for i := range n.state.Members {
-		if m := &n.state.Members[i]; n.mayTakeOver(m) || m.ID != n.id && n.bound[m.ID] == m.Revision {
-			list = append(list, m)
-		}
-	}
-	return list
-}
-
-// Admits gives the change by which a replica is in step that has the primary's data; nil if there is nothing to change, or it does not answer well.
-func (n *Node) Admits(now time.Duration, id string) *Change {
-	m := n.state.Find(id)
-	if m == nil || !n.Leads() || m.ID == n.id || m.Arbiter || m.InStep || now-n.acked[id] > dropAfter || n.acked[id] == 0 {
-		return nil
-	}
-	n.asked[id] = m.Revision
-	return &Change{Action: Admit, ID: id, Term: n.state.Term, Revision: m.Revision}
-}
-
-// Drops gives the changes by which replicas are out of step that do not answer, or have not been given the place that they were offered.
-func (n *Node) Drops(now time.Duration) (list []*Change) {
-	if !n.Leads() {
-		return nil
-	}
-	for i := range n.state.Members {
-		refused := n.Yields() && n.state.Members[i].ID == n.heir && now-n.offered > dropAfter
-		if m := &n.state.Members[i]; refused || n.mayTakeOver(m) && now-n.acked[m.ID] > dropAfter {
-			list = append(list, n.Drop(m.ID))
-		}
-	}
-	return list
-}
-
-// Drop gives the change by which a replica is out of step, for one that is known to have ended, or lost the stream; nil: it is none.
-func (n *Node) Drop(id string) *Change {
-	m := n.state.Find(id)
-	if m == nil || !n.Leads() || !n.mayTakeOver(m) {
-		return nil
-	}
-	return &Change{Action: Drop, ID: id, Term: n.state.Term, Revision: m.Revision}
-}
-
-// Quiet tells for how long neither Drops nor Claims can have anything new to say, unless the member is told something meanwhile.
+// Quiet returns for how long Drops, NeedsGrant and Claims will have nothing new, unless the node gets other input.
 func (n *Node) Quiet(now time.Duration) time.Duration {
 	switch {
 	case !n.Joined() || n.Yields():
 		return 0
 	case !n.Leads():
-		return n.heard + silence - now
+		return n.due() - now
 	}
 	quiet := Forever
 	for i := range n.state.Members {
-		if m := &n.state.Members[i]; n.mayTakeOver(m) {
-			quiet = min(quiet, n.acked[m.ID]+dropAfter-now)
+		if m := &n.state.Members[i]; n.mayTakeOver(m) || n.hasCopy(m) {
+			quiet = min(quiet, n.silentAt(m)-now)
 		}
 	}
 	return quiet
-}
-
-// Ended tells that a process has ended for certain.
-func (n *Node) Ended(boot string) { n.ended = boot }
-
-// Claim is a replica's word that it can take over, and acknowledges no beacon until the group has decided.
-type Claim struct {
-	ID       string
-	Term     uint64
-	Revision uint64
-	Proven   bool   // the primary has ended, or there was none
-	HasData  bool   // the member has any
-	Offset   uint64 // how much of the stream
-	Priority int    // the lowest first; 0: never
-}
-
-// Claims gives the member's claim if there is reason for one; the caller adds what it knows of the data. It must be asked again until the group has decided.
-func (n *Node) Claims(now time.Duration) (Claim, bool) {
-	m := n.self()
-	if m == nil || m.Arbiter || n.Leads() {
-		return Claim{}, false
-	}
-	primary := n.state.Find(n.state.Primary)
-	proven := primary == nil || primary.Boot == n.ended
-	if primary != nil && !m.InStep || !proven && now-n.heard <= silence {
-		return Claim{}, false
-	}
-	n.claimed = moment{n.state.Term, m.Revision}
-	return Claim{ID: n.id, Term: n.state.Term, Revision: m.Revision, Proven: proven}, true
 }

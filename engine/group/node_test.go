@@ -1,11 +1,10 @@
-// Tests of node.go and election.go: groups in a network that delays and loses messages, whose members are paused, cut off and killed.
+// Tests of Node: groups in a network that delays and loses messages, whose members are paused, cut off and killed.
 
 package group
 
 import (
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"testing"
 	"time"
 )
@@ -19,6 +18,8 @@ type world struct {
 	members []*process
 	mail    []letter
 	leader  *Election
+	granted time.Duration // when the leader's last grant expires
+	fenced  int           // promotions of replicas that were not in sync
 	calm    bool
 }
 
@@ -114,7 +115,7 @@ func (w *world) act(p *process) {
 	if !p.cut && !p.deaf && (w.calm || w.r.IntN(4) == 0) {
 		if news := len(w.log) - p.seen; news > 0 {
 			p.seen += 1 + w.r.IntN(news)
-			p.node.Learn(w.log[p.seen-1])
+			p.node.LearnAt(now, w.log[p.seen-1])
 		}
 	}
 	if !p.node.Joined() {
@@ -131,6 +132,9 @@ func (w *world) act(p *process) {
 			}
 		}
 	}
+	if p.node.NeedsGrant(now) && w.r.IntN(5) == 0 {
+		w.requestGrant(p)
+	}
 	for _, c := range p.node.Drops(now) {
 		w.propose(p, c)
 	}
@@ -140,7 +144,7 @@ func (w *world) act(p *process) {
 		}
 	}
 	if c, claims := p.node.Claims(now); claims && w.r.IntN(3) == 0 {
-		c.Priority, c.Offset = 100, uint64(w.r.IntN(100))
+		c.Priority, c.Position, c.Seen = 100, &Position{History: "h", Offset: uint64(w.r.IntN(3))}, &Sighting{}
 		w.send(p, nil, func() { w.leader.Claim(w.now, c) })
 	}
 	if p.node.Leads() && !w.calm && w.r.IntN(1000) == 0 {
@@ -148,11 +152,24 @@ func (w *world) act(p *process) {
 	}
 }
 
+// requestGrant asks the Raft leader, whose clock is the world's.
+func (w *world) requestGrant(p *process) {
+	node, term, sent := p.node, p.node.state.Term, w.clock(p)
+	w.send(p, nil, func() {
+		if s := w.state(); s.Primary == p.id && s.Term == term {
+			w.granted = w.now + Expiry(Lease)
+			w.send(nil, p, func() { node.Granted(term, sent, Lease) })
+		}
+	})
+}
+
 func (w *world) beacon(from, to *process, b Beacon) {
+	boot := from.boot
 	if !to.node.Acknowledge(w.clock(to), b) {
+		revision := to.node.Renounced()
+		w.send(to, from, func() { w.propose(from, from.node.Overrule(to.id, revision)) })
 		return
 	}
-	boot := from.boot
 	w.send(to, from, func() {
 		if from.boot != boot {
 			return // the connection has ended with the process
@@ -207,8 +224,13 @@ func (w *world) run(d time.Duration) {
 				w.act(p)
 			}
 		}
-		if c := w.leader.Choose(w.now, w.state(), nil); c != nil {
-			w.commit(c)
+		if s := w.state(); s.Term > 0 && s.Level == 0 && w.r.IntN(500) == 0 {
+			w.commit(&Change{Action: Upgrade, ID: s.Members[0].ID, Level: Level})
+		}
+		if c := w.leader.Decide(w.now, w.state(), nil).Change; c != nil && (!c.Fenced || c.Proven || w.now > w.granted) {
+			if w.commit(c); c.Fenced {
+				w.fenced++
+			}
 		}
 		if !w.calm && w.r.IntN(60) == 0 {
 			w.harm()
@@ -220,7 +242,7 @@ func (w *world) run(d time.Duration) {
 }
 
 func TestOneServerTakesWrites(t *testing.T) {
-	terms := uint64(0)
+	terms, fenced := uint64(0), 0
 	for seed := range uint64(60) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			w := &world{t: t, r: rand.New(rand.NewPCG(seed, 2)), leader: &Election{}}
@@ -246,65 +268,11 @@ func TestOneServerTakesWrites(t *testing.T) {
 					t.Errorf("%s is not in step again", m.ID)
 				}
 			}
-			terms += s.Term
+			terms, fenced = terms+s.Term, fenced+w.fenced
 		})
 	}
-	if terms < 300 {
-		t.Errorf("only %d primaries: the faults try little", terms)
-	}
-}
-
-// TestTheFounderIsTheFirstPrimary though the other has more data, which may be of any age.
-func TestTheFounderIsTheFirstPrimary(t *testing.T) {
-	s := &State{Members: []Member{{ID: "arbiter", Arbiter: true}, {ID: "founder", Port: 1, Revision: 1}, {ID: "another", Port: 2, Revision: 2}}}
-	e := &Election{}
-	e.Claim(0, Claim{ID: "another", Revision: 2, HasData: true, Offset: 100, Priority: 100})
-	if c := e.Choose(time.Hour, s, nil); c != nil {
-		t.Errorf("%s is chosen", c.ID)
-	}
-	e.Claim(time.Hour, Claim{ID: "founder", Revision: 1})
-	if c := e.Choose(time.Hour, s, nil); c == nil || c.ID != "founder" {
-		t.Errorf("%+v is chosen", c)
-	}
-}
-
-func TestTheBestReplicaIsChosen(t *testing.T) {
-	s := &State{Term: 3, Primary: "p", Members: []Member{
-		{ID: "p", Port: 1, Revision: 1}, {ID: "old", Port: 2, Revision: 2},
-		{ID: "behind", Port: 3, Revision: 3, InStep: true}, {ID: "ahead", Port: 4, Revision: 4, InStep: true}, {ID: "never", Port: 5, Revision: 5, InStep: true},
-	}}
-	e := &Election{}
-	claim := func(id string, offset uint64, priority int) {
-		e.Claim(0, Claim{ID: id, Term: 3, Revision: s.Find(id).Revision, HasData: true, Offset: offset, Priority: priority})
-	}
-	chosen := func(now time.Duration) string {
-		if c := e.Choose(now, s, nil); c != nil {
-			return c.ID
-		}
-		return ""
-	}
-	claim("old", 900, 1)
-	if got := chosen(time.Hour); got != "" {
-		t.Errorf("%s is chosen, which is not in step", got)
-	}
-	claim("behind", 10, 100)
-	if got := chosen(0); got != "" {
-		t.Errorf("%s is chosen before others could claim", got)
-	}
-	if got := chosen(awaitEqual); got != "behind" {
-		t.Errorf("%q is chosen, though only one has claimed", got)
-	}
-	claim("ahead", 20, 100)
-	claim("never", 30, 0)
-	if got := chosen(0); got != "ahead" {
-		t.Errorf("%q is chosen of all", got)
-	}
-	ids := []string{}
-	for id := range e.claims {
-		ids = append(ids, id)
-	}
-	if slices.Contains(ids, "old") {
-		t.Error("a claim that counts for nothing is kept")
+	if terms < 300 || fenced < 10 {
+		t.Errorf("only %d primaries, %d of them not in sync: the faults try little", terms, fenced)
 	}
 }
 
@@ -316,7 +284,7 @@ func pair(inStep bool) *State {
 // TestAnAdmissionBindsBeforeItIsKnown: the replica may learn first that it is in step, and take over before the primary learns of either.
 func TestAnAdmissionBindsBeforeItIsKnown(t *testing.T) {
 	p := NewNode("p", "p1", 0)
-	p.Learn(pair(false))
+	p.LearnAt(0, pair(false))
 	if p.Until() != Forever {
 		t.Error("nobody could take over, but the primary has a lease")
 	}
@@ -334,7 +302,7 @@ func TestAnAdmissionBindsBeforeItIsKnown(t *testing.T) {
 func TestAReplicaThatStartsAnewKeepsItsWord(t *testing.T) {
 	const start = time.Hour
 	r := NewNode("r", "r1", start)
-	r.Learn(pair(true))
+	r.LearnAt(start, pair(true))
 	if _, claims := r.Claims(start + Lease); claims {
 		t.Error("it claims the place of a primary whose lease may last")
 	}
@@ -349,8 +317,8 @@ func TestQuietEndsWhenSomethingIsDue(t *testing.T) {
 	if p.Quiet(0) != 0 {
 		t.Error("a member that nobody knows is quiet")
 	}
-	p.Learn(pair(true))
-	r.Learn(pair(true))
+	p.LearnAt(0, pair(true))
+	r.LearnAt(0, pair(true))
 	b, _ := p.Beacon(time.Second)
 	p.Acked("r", b)
 	r.Acknowledge(time.Second, b)
@@ -364,8 +332,82 @@ func TestQuietEndsWhenSomethingIsDue(t *testing.T) {
 	if _, late := r.Claims(due + 1); early || !late {
 		t.Errorf("the replica claims: %v when it should look, %v behind that", early, late)
 	}
-	p.Learn(pair(false))
+	p.LearnAt(0, pair(false))
 	if p.Quiet(now) < time.Hour {
 		t.Error("a primary without replicas in step has something to wait for")
+	}
+}
+
+// leveled is pair at the present level, where the replica has a copy.
+func leveled(inStep bool) *State {
+	s := pair(inStep)
+	s.Level, s.Members[0].Synced, s.Members[1].Synced = Level, 1, 1
+	return s
+}
+
+func TestAnAbsentCopyMakesTheLeaseDependOnAGrant(t *testing.T) {
+	p := NewNode("p", "p1", 0)
+	p.LearnAt(0, leveled(false))
+	if p.Until() != 0 || !p.NeedsGrant(0) {
+		t.Fatalf("lease until %v without a grant", p.Until())
+	}
+	p.Granted(1, time.Second, Lease)
+	if p.Until() != time.Second+Lease {
+		t.Errorf("lease until %v with a grant", p.Until())
+	}
+	b, _ := p.Beacon(time.Minute)
+	if p.Acked("r", b); p.Until() != time.Minute+Lease || p.NeedsGrant(time.Minute) {
+		t.Errorf("lease until %v although every copy responds", p.Until())
+	}
+}
+
+func TestARefusedPortShortensNoPromise(t *testing.T) {
+	for _, short := range []bool{false, true} {
+		p, r := NewNode("p", "p1", 0), NewNode("r", "r1", 0)
+		p.LearnAt(0, leveled(true))
+		r.LearnAt(0, leveled(true))
+		r.SetTimeout(time.Hour)
+		b, _ := p.Beacon(time.Minute)
+		b.Short = short
+		r.Acknowledge(time.Minute, b)
+		p.Acked("r", b)
+		if _, claims := r.Claims(2 * time.Minute); claims {
+			t.Error("a silent primary is not given the timeout")
+		}
+		r.Refused("p1")
+		if _, claims := r.Claims(p.Fresh()); claims {
+			t.Errorf("short %t: the replica claims while the primary may still reply", short)
+		}
+		if _, claims := r.Claims(time.Minute + Expiry(p.Fresh()-time.Minute) + 1); !claims {
+			t.Errorf("short %t: the replica does not claim when the lease has expired", short)
+		}
+	}
+}
+
+func TestOnlyHeartbeatsAfterASuspensionCount(t *testing.T) {
+	p := NewNode("p", "p1", 0)
+	p.LearnAt(0, leveled(true))
+	before, _ := p.Beacon(time.Second)
+	p.Suspended(time.Second + 1)
+	if p.Acked("r", before); p.Until() != 0 {
+		t.Error("a heartbeat from before the suspension gives a lease")
+	}
+	after, _ := p.Beacon(time.Second + BeaconPeriod)
+	if p.Acked("r", after); p.Until() != after.Sent+Lease {
+		t.Errorf("lease until %v after the next heartbeat", p.Until())
+	}
+}
+
+func TestAPausedMemberGivesTheOthersTimeToRespond(t *testing.T) {
+	p, r := NewNode("p", "p1", 0), NewNode("r", "r1", 0)
+	for _, n := range []*Node{p, r} {
+		n.LearnAt(0, leveled(true))
+		n.Resumed(time.Minute)
+	}
+	if _, claims := r.Claims(time.Minute); claims || len(p.Drops(time.Minute)) > 0 {
+		t.Error("a member blames the other for its own pause")
+	}
+	if _, claims := r.Claims(time.Minute + Lease); !claims || len(p.Drops(time.Minute+Lease)) != 1 {
+		t.Error("a member waits for ever after a pause")
 	}
 }

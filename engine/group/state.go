@@ -18,7 +18,13 @@ type State struct {
 	Primary string   // who may take writes; "": nobody
 	Last    string   // who was it before, if that may come back
 	Members []Member // in the order in which they joined
+	Level   int      `json:",omitempty"` // of the rules in force; see the constant
 }
+
+// Level is the version of the failover rules that this program implements. A group stays at level 0 until all members
+// of its Raft log implement level 1, because every member must compute the same state from the same entries. Level 1
+// keeps replicas in sync across a promotion, and can promote a replica that is not in sync.
+const Level = 1
 
 // Member is a server or an arbiter.
 type Member struct {
@@ -36,6 +42,8 @@ type Member struct {
 	Arbiter  bool   // it votes, and has no data
 	InStep   bool   // it follows the primary closely enough to take over
 	Stays    bool   `json:",omitempty"` // it never takes over by itself
+	Level    int    `json:",omitempty"` // the highest that its program implements
+	Synced   uint64 `json:",omitempty"` // the latest primary whose data it had, as a growing number; 0: it never had a copy
 	Revision uint64 // the version in which this last changed
 }
 
@@ -71,6 +79,7 @@ const (
 	Admit   Action = "admit"   // a replica is in step; only the primary asks for it
 	Drop    Action = "drop"    // a replica is not in step any more; only the primary asks for it
 	Promote Action = "promote" // a member is the primary from now on
+	Upgrade Action = "upgrade" // the group of the member goes to Level
 )
 
 // Change is an entry of the log. Those that were right when somebody asked for them may be wrong when their turn comes: Term and Revision tell.
@@ -84,7 +93,11 @@ type Change struct {
 
 	// Promote
 	Proven bool     `json:",omitempty"` // the former primary has ended, or wants it
-	Silent []string `json:",omitempty"` // members that the leader of the consensus has not heard of lately
+	Silent []string `json:",omitempty"` // members that did not respond; only in entries written by earlier releases
+	Fenced bool     `json:",omitempty"` // the former primary has no lease, so the member need not be in sync
+	Keep   []string `json:",omitempty"` // in-sync replicas, and the former primary, that stay in sync
+
+	Level int `json:",omitempty"` // Upgrade
 }
 
 var (
@@ -94,7 +107,7 @@ var (
 	errOutOfStep = errors.New("the replica is not in step with the primary")
 	errNoChange  = errors.New("it is so already")
 
-	// ErrManySilent says that a failover is left to people.
+	// ErrManySilent rejects an entry with Change.Silent. Logs of earlier releases may hold such entries.
 	ErrManySilent = errors.New("more than half of the servers do not answer: that is more likely the network's fault than theirs, so nobody is promoted")
 )
 
@@ -126,6 +139,11 @@ func (s *State) Apply(c *Change) (*State, error) {
 	case c.Action == Forget:
 		n.remove(c.ID)
 		return &n, nil
+	case c.Action == Upgrade && c.Level <= s.Level:
+		return s, errNoChange
+	case c.Action == Upgrade:
+		n.upgrade(c.Level)
+		return &n, nil
 	case c.Term != s.Term || c.Revision != m.Revision:
 		return s, errLate
 	case m.Arbiter:
@@ -137,7 +155,7 @@ func (s *State) Apply(c *Change) (*State, error) {
 		if s.Primary == "" || s.Primary == m.ID {
 			return s, errLate
 		}
-		m.InStep = true
+		m.InStep, m.Synced = true, s.Find(s.Primary).Synced
 	case Drop:
 		if s.Primary == "" {
 			return s, errLate
@@ -157,7 +175,7 @@ func (s *State) Apply(c *Change) (*State, error) {
 
 // join takes a member in. Whoever had its address before is gone.
 func (s *State) join(m Member) error {
-	m.InStep, m.Revision = false, s.Version
+	m.InStep, m.Synced, m.Revision = false, 0, s.Version
 	for _, other := range s.Members {
 		if other.ID != m.ID && other.Address() != m.Address() && m.Engine != "" && other.Engine != "" && other.Engine != m.Engine {
 			return fmt.Errorf("the servers of this group are of the engine %s, not %s", other.Engine, m.Engine)
@@ -173,7 +191,7 @@ func (s *State) join(m Member) error {
 		s.Members = append(s.Members, m)
 		return nil
 	}
-	if old.Boot == m.Boot {
+	if m.Synced = old.Synced; old.Boot == m.Boot {
 		m.InStep = old.InStep
 	} else if s.Primary == m.ID {
 		s.Primary, s.Last = "", m.ID
@@ -192,20 +210,41 @@ func (s *State) remove(id string) {
 	}
 }
 
-// promote makes m the primary. While there is one, only a replica in step may take its place. Nobody is in step with the new one yet.
+// upgrade raises the level. The members that have the primary's data are the first known copies.
+func (s *State) upgrade(level int) {
+	s.Level = level
+	for i := range s.Members {
+		if m := &s.Members[i]; m.InStep || m.ID == s.Former() {
+			m.Synced, m.Revision = s.Term, s.Version
+		}
+	}
+}
+
+// Former returns the id of the member that was promoted last, whether or not its process has restarted since. It is
+// empty if that member has been removed.
+func (s *State) Former() string { return cmp.Or(s.Primary, s.Last) }
+
+// promote makes m the primary. While there is one, a replica must be in sync, or the primary fenced.
 func (s *State) promote(m *Member, c *Change) error {
 	switch {
 	case s.Primary == m.ID:
 		return errNoChange
-	case s.Primary != "" && !m.InStep:
+	case s.Primary != "" && !m.InStep && !c.Fenced:
 		return errOutOfStep
 	case s.Primary != "" && !c.Proven && s.Mostly(c.Silent):
 		return ErrManySilent
 	}
+	former := s.Primary
 	s.Term++
 	s.Primary, s.Last = m.ID, ""
+	if s.Level > 0 {
+		m.Synced = s.Term
+	}
 	for i := range s.Members {
-		if o := &s.Members[i]; o.InStep {
+		switch o := &s.Members[i]; {
+		case o != m && (o.InStep || o.ID == former) && slices.Contains(c.Keep, o.ID):
+			o.InStep, o.Synced, o.Revision = true, m.Synced, s.Version
+		case o.InStep:
 			o.InStep, o.Revision = false, s.Version
 		}
 	}

@@ -43,12 +43,17 @@ func (h *history) next(s *State) *Change {
 	case n < 15:
 		c.Action = Drop
 	case n < 19:
-		c.Action = Promote
+		c.Action, c.Fenced = Promote, s.Level > 0 && h.r.IntN(4) == 0
 		for _, o := range s.Members {
+			if s.Level > 0 && h.r.IntN(2) == 0 {
+				c.Keep = append(c.Keep, o.ID)
+			}
 			if h.r.IntN(3) == 0 {
 				c.Silent = append(c.Silent, o.ID)
 			}
 		}
+	case h.r.IntN(20) == 0:
+		c.Action, c.Level = Upgrade, Level
 	default:
 		c.Action = "unheard of"
 	}
@@ -65,6 +70,9 @@ func check(before, s *State, c *Change) error {
 		ids[m.ID], places[m.Address()] = true, true
 		if m.InStep && (m.Arbiter || m.ID == s.Primary) {
 			return fmt.Errorf("%s is in step", m.ID)
+		}
+		if old := before.Find(m.ID); m.InStep && c.Action != Admit && (old == nil || !old.InStep && m.ID != before.Primary) {
+			return fmt.Errorf("%s is in sync after %s", m.ID, c.Action)
 		}
 		if m.Revision > s.Version {
 			return fmt.Errorf("%s is from the future", m.ID)
@@ -85,7 +93,7 @@ func check(before, s *State, c *Change) error {
 		}
 		return nil
 	}
-	if was := before.Find(s.Primary); c.Action != Promote || s.Term != before.Term+1 || before.Primary != "" && !was.InStep {
+	if was := before.Find(s.Primary); c.Action != Promote || s.Term != before.Term+1 || before.Primary != "" && !was.InStep && !c.Fenced {
 		return fmt.Errorf("%s is the primary of term %d after %s", s.Primary, s.Term, c.Action)
 	}
 	return nil

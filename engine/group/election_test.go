@@ -1,0 +1,147 @@
+package group
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// decide repeats the claims until the election has waited as long as it ever does.
+func decide(s *State, seen *Sighting, claims ...Claim) (out Outcome, after time.Duration) {
+	e := &Election{}
+	for ; after <= 2*awaitBest; after += awaitEqual {
+		for _, c := range claims {
+			c.Term, c.Revision = s.Term, s.Find(c.ID).Revision
+			e.Claim(after, c)
+		}
+		if out = e.Decide(after, s, seen); out != (Outcome{}) {
+			break
+		}
+	}
+	return out, after
+}
+
+// at is the claim of a server that has a history up to an offset.
+func at(id, history string, offset uint64, change ...func(*Claim)) Claim {
+	c := Claim{ID: id, HasData: true, Offset: offset, Priority: 100, Position: &Position{History: history, Offset: offset}}
+	for _, f := range change {
+		f(&c)
+	}
+	return c
+}
+
+func TestElection(t *testing.T) {
+	var (
+		sync    = func(c *Claim) { c.Sync = true }
+		passive = func(c *Claim) { c.Passive = true }
+		unfit   = func(c *Claim) { c.Unfit = true }
+		never   = func(c *Claim) { c.Priority = 0 }
+		first   = func(c *Claim) { c.Priority = 1 }
+		durable = func(c *Claim) { c.Durable = true }
+		force   = func(c *Claim) { c.Force = true }
+		empty   = func(c *Claim) { c.HasData = false }
+		forked  = func(c *Claim) { c.Position.Forks = []Fork{{"h", 10}} }
+		met     = &Sighting{}
+		stopped = &Sighting{Stop: &Stop{Term: 3, Position: Position{History: "h", Offset: 20}}}
+	)
+	for _, c := range []struct {
+		name      string
+		restarted bool   // the primary p has
+		inSync    string // of the replicas a and b
+		seen      *Sighting
+		claims    []Claim
+		want      string // the id, "await id" or "blocked"
+		keep      string
+	}{
+		{"most data wins over priority", false, "a b", nil, []Claim{at("a", "h", 10, first), at("b", "h", 20)}, "b", "a"},
+		{"priority decides between equals", false, "a b", nil, []Claim{at("a", "h", 20), at("b", "h", 20, first)}, "b", "a"},
+		{"priority 0", false, "a b", nil, []Claim{at("a", "h", 10), at("b", "h", 20, never)}, "a", ""},
+		{"a stopping replica", false, "a b", nil, []Claim{at("a", "h", 20, unfit), at("b", "h", 20)}, "b", ""},
+		{"no candidate", false, "a", nil, []Claim{at("a", "h", 20, unfit)}, "blocked", ""},
+		{"a replica with more has not claimed yet", false, "a b", nil, []Claim{at("a", "h", 10), at("b", "h", 20, passive)}, "await b", ""},
+		{"an out-of-sync replica has more", false, "a", nil, []Claim{at("a", "h", 10), at("b", "h", 20)}, "b", "a"},
+		{"only an out-of-sync replica", false, "", met, []Claim{at("a", "h", 10)}, "a", ""},
+		{"the same in sync mode", false, "", met, []Claim{at("a", "h", 10, sync), at("b", "h", 10, sync)}, "blocked", ""},
+		{"the same, forced", false, "", nil, []Claim{at("a", "h", 10, sync, force), at("b", "h", 20, sync)}, "a", ""},
+		{"the primary was not seen since a cold start", false, "", nil, []Claim{at("a", "h", 10)}, "blocked", ""},
+		{"the primary was stopped with more", false, "a", stopped, []Claim{at("a", "h", 10)}, "blocked", ""},
+		{"the primary was stopped with as much", false, "", stopped, []Claim{at("a", "h", 20)}, "a", ""},
+		{"the primary has loaded an old snapshot", true, "", nil, []Claim{at("p", "h", 5), at("a", "h", 10)}, "a", ""},
+		{"one from before there were replicas", true, "", nil, []Claim{at("p", "", 0), at("a", "h", 10)}, "a", ""},
+		{"the primary has come back empty", true, "", nil, []Claim{at("p", "", 0, empty), at("a", "h", 10)}, "a", ""},
+		{"the primary has everything", true, "", nil, []Claim{at("p", "h", 10), at("a", "h", 10)}, "p", ""},
+		{"a later history wins over a longer one", true, "", nil, []Claim{at("p", "i", 15, forked), at("b", "h", 90)}, "p", ""},
+		{"sync mode waits for an in-sync replica", true, "a", nil, []Claim{at("p", "h", 5, sync), at("b", "h", 5, sync)}, "blocked", ""},
+		{"unless the primary's log is durable", true, "a", nil, []Claim{at("p", "h", 5, sync, durable)}, "p", ""},
+		{"or no other copy exists", true, "", nil, []Claim{at("p", "h", 5, sync), at("a", "h", 7, sync), at("b", "h", 6, sync)}, "a", ""},
+	} {
+		s := &State{Term: 3, Level: Level, Primary: "p"}
+		if c.restarted {
+			s.Primary, s.Last = "", "p"
+		}
+		for i, id := range []string{"p", "a", "b"} {
+			s.Members = append(s.Members, Member{ID: id, Port: 1 + i, Revision: uint64(1 + i), InStep: strings.Contains(c.inSync, id), Synced: 3})
+		}
+		if !s.Members[2].InStep {
+			s.Members[2].Synced = 2
+		}
+		out, _ := decide(s, c.seen, c.claims...)
+		got, keep := "", []string(nil)
+		switch {
+		case out.Change != nil:
+			got, keep = out.Change.ID, out.Change.Keep
+			if _, err := s.Apply(out.Change); err != nil {
+				t.Errorf("%s: %v", c.name, err)
+			}
+		case out.Await != "":
+			got = "await " + out.Await
+		case out.Blocked != "":
+			got = "blocked"
+		}
+		if got != c.want || !slices.Equal(keep, strings.Fields(c.keep)) {
+			t.Errorf("%s: got %q keeping %v (%s), want %q keeping [%s]", c.name, got, keep, out.Blocked, c.want, c.keep)
+		}
+	}
+}
+
+func TestAnElectionWaitsForServersThatMayHaveMore(t *testing.T) {
+	s := &State{Term: 3, Level: Level, Last: "p", Members: []Member{{ID: "p", Port: 1, Synced: 3}, {ID: "a", Port: 2, Synced: 3, InStep: true}}}
+	if out, after := decide(s, nil, at("p", "h", 5)); out.Change == nil || after < awaitBest {
+		t.Errorf("%+v after %v, with an in-sync replica missing", out, after)
+	}
+	if out, after := decide(s, nil, at("p", "h", 5), at("a", "h", 5)); out.Change == nil || after != 0 {
+		t.Errorf("%+v after %v, with every server present", out, after)
+	}
+}
+
+// The founder is the first primary though another server has more data, which may be of any age.
+func TestTheFounderIsTheFirstPrimary(t *testing.T) {
+	s := &State{Members: []Member{{ID: "arbiter", Arbiter: true}, {ID: "founder", Port: 1, Revision: 1}, {ID: "another", Port: 2, Revision: 2}}}
+	if out, _ := decide(s, nil, at("another", "h", 100)); out.Change != nil {
+		t.Errorf("%s is chosen", out.Change.ID)
+	}
+	if out, _ := decide(s, nil, at("another", "h", 100), Claim{ID: "founder"}); out.Change == nil || out.Change.ID != "founder" {
+		t.Errorf("%+v", out)
+	}
+}
+
+func TestPositionContains(t *testing.T) {
+	old, next := &Position{History: "h", Offset: 10}, &Position{History: "i", Offset: 15, Forks: []Fork{{"h", 10}}}
+	for _, c := range []struct {
+		p, o *Position
+		want bool
+	}{
+		{next, old, true},
+		{old, next, false},
+		{next, &Position{History: "h", Offset: 11}, false},
+		{old, &Position{History: "i", Offset: 10, Forks: []Fork{{"h", 10}}}, true}, // promoted, and nothing written since
+		{next, &Position{History: "j", Offset: 12, Forks: []Fork{{"h", 10}}}, false},
+		{&Position{}, &Position{}, false},
+		{nil, old, false},
+	} {
+		if got := c.p.Contains(c.o); got != c.want {
+			t.Errorf("%+v contains %+v: %t", c.p, c.o, got)
+		}
+	}
+}

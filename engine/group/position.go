@@ -1,0 +1,44 @@
+// Position: how much of which replication history a server has.
+
+package group
+
+import "slices"
+
+// Position identifies a server's data. Servers with the same History have the same data at the same Offset.
+type Position struct {
+	History string `json:",omitempty"` // "": the data belongs to no known history
+	Offset  uint64 `json:",omitempty"`
+	Forks   []Fork `json:",omitempty"` // the histories that this one continues, latest first
+}
+
+// Fork is an earlier history, and the offset up to which a later one shares it.
+type Fork struct {
+	History string
+	Offset  uint64
+}
+
+// Contains reports whether p has every change that o has. It is false if either is nil or of no known history.
+func (p *Position) Contains(o *Position) bool {
+	if p == nil || o == nil || p.History == "" || o.History == "" {
+		return false
+	}
+	has := func(history string) bool {
+		return p.History == history && o.Offset <= p.Offset ||
+			slices.ContainsFunc(p.Forks, func(f Fork) bool { return f.History == history && o.Offset <= f.Offset })
+	}
+	// A history without a change of its own is still at the end of the one that it continues.
+	return has(o.History) || slices.ContainsFunc(o.Forks, func(f Fork) bool { return f.Offset == o.Offset && has(f.History) })
+}
+
+// Stop is a primary's notice that it has stopped in an orderly way with its data on disk. Promoting a server with less
+// would lose writes in a planned operation.
+type Stop struct {
+	Term     uint64 // in which it was the primary
+	Position Position
+}
+
+// Sighting is what a process knows first hand about another member: it has been connected to it, and so would have
+// received its Stop.
+type Sighting struct {
+	Stop *Stop `json:",omitempty"`
+}
