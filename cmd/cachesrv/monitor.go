@@ -95,5 +95,8 @@ func waits(server *engine.Server, personality engine.Engine) string {
 	if personality.Loading() {
 		return "loading the data"
 	}
+	if member, ok := personality.(interface{ NotReady() string }); ok {
+		return member.NotReady()
+	}
 	return ""
 }

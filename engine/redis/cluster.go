@@ -5,6 +5,7 @@ package redis
 import (
 	"encoding/json"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -29,6 +30,8 @@ type clusterNode struct {
 	follows atomic.Bool // the node is alone, and follows a server outside whose place it is to take
 	rescues atomic.Bool // see rescue
 	left    atomic.Pointer[departure]
+
+	ownTimeout atomic.Int64 // see timeout
 
 	changing sync.Mutex // held while the node leaves one cluster for another; taken outside of the store
 
@@ -111,6 +114,11 @@ func (n *clusterNode) init(e *Engine) {
 	n.dir = e.data.OwnFile("cluster")
 	n.routes.Store(newRoutes(&cluster.State{}, "", true))
 	n.followFormer()
+	setTimeout := func(string) { n.ownTimeout.Store(int64(n.patience())) }
+	if e.settings.Source("cluster-node-timeout").Layer != config.FromDefault {
+		setTimeout("")
+	}
+	e.settings.OnChange("cluster-node-timeout", setTimeout)
 	e.settings.OnChange("cluster-require-full-coverage", func(string) {
 		if m := e.group.Present(); m != nil {
 			m.TellAgain() // who changes the setting is in the store, which has to be free for that
@@ -133,6 +141,18 @@ func (n *clusterNode) patience() time.Duration {
 	return max(time.Duration(n.e.settings.Int("cluster-node-timeout"))*time.Millisecond, time.Second)
 }
 
+// timeout is cluster-node-timeout if the operator has set it. Without that a failover starts as soon as it is safe.
+func (n *clusterNode) timeout() time.Duration { return time.Duration(n.ownTimeout.Load()) }
+
+// status reports a cluster that has slots but is down. A node without any is ready to be given some.
+func (n *clusterNode) status() member.Status {
+	r := n.routes.Load()
+	if r.up || !slices.ContainsFunc(r.state.Shards, func(sh *cluster.Shard) bool { return !sh.Empty() }) {
+		return member.Status{Code: member.StatusOK}
+	}
+	return member.Status{Code: "cluster-down", Reason: "some slots have no primary that responds, and cluster-require-full-coverage is yes; CLUSTER SHARDS shows which"}
+}
+
 var errClusterGroup = errors.New("a node of a cluster is in no group of that name: its shard is one by itself")
 
 // options make the membership of a node. join: control ports of the cluster's nodes; none: it founds one, unless it is in one.
@@ -143,7 +163,7 @@ func (n *clusterNode) options(join []string) (*member.Options, error) {
 	}
 	o := &member.Options{
 		Group: clusterName, Dir: n.dir, Version: config.Version, Listen: n.listen(), Door: int(s.Int("cluster-port")), Join: join,
-		Log: n.e.log.Named("cluster"), Server: &n.e.group, Begin: agreement{&cluster.State{}}, Patience: n.patience,
+		Log: n.e.log.Named("cluster"), Server: &n.e.group, Begin: agreement{&cluster.State{}}, Patience: n.patience, Timeout: n.timeout,
 		Recalled: n.recall, Changed: func(a member.Agreement) { n.learn(a) }, Joining: n.joining, Ask: n.answer, Hear: n.hear, Locate: n.locate, Found: n.livesAt,
 		Deserted: func(at, from, to string) { n.come([]string{at}, to, from) },
 	}

@@ -90,6 +90,9 @@ func (n *clusterNode) takePlace() error {
 			err = n.propose(succession(n.state(), n.self()), false)
 		default:
 			err = m.Ask(m.ControlOf(r.shard.Lead()), nodeQuestion{GiveWay: n.self()}, &nodeAnswer{}, forcedAnswer)
+			if _, self := r.state.Find(n.self()); err != nil && self.Synced > 0 { // the leases cover this replica
+				err = m.Force()
+			}
 		}
 		switch {
 		case err == nil:

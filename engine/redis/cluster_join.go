@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"os"
 	"slices"
 	"time"
 
@@ -210,7 +209,7 @@ func (n *clusterNode) change(join []string, in, left string, newID bool) error {
 	n.mu.Unlock()
 	m.Close()
 	host := n.savedHost()
-	if err := os.RemoveAll(n.dir); err != nil {
+	if err := m.RemoveDir(); err != nil {
 		return err
 	}
 	if host != "" {

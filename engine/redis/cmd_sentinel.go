@@ -32,6 +32,7 @@ func sentinelCommands() []*command {
 		sub("failover", 3, name, "Has a replica take the master's place.", cmdSENTINELfailover),
 		sub("get-master-addr-by-name", 3, name, "Tells where the master is.", cmdSENTINELgetMaster),
 		sub("help", 2, "", "Lists the subcommands.", cmdCLUSTERHELP),
+		sub("leave", 3, name, "Removes this member from the group, after a handover if it is the master.", cmdSENTINELleave),
 		sub("master", 3, name, "Describes the master.", cmdSENTINELmaster),
 		sub("masters", 2, "", "Describes the master, in a list.", cmdSENTINELmasters),
 		sub("myid", 2, "", "Tells the id of this member.", cmdSENTINELmyid),
@@ -39,6 +40,7 @@ func sentinelCommands() []*command {
 		sub("slaves", 3, name, "Lists the replicas.", cmdSENTINELreplicas),
 		sub("reset", 3, name, "Forgets members that do not answer.", cmdSENTINELreset),
 		sub("sentinels", 3, name, "Lists the other members.", cmdSENTINELsentinels),
+		sub("takeover", 3, name, "Makes this server the master, without a quorum if necessary. Writes that it lacks are lost.", cmdSENTINELtakeover),
 	}}}
 }
 

@@ -40,6 +40,11 @@ func (g *membership) init(e *Engine) error {
 		g.wary.Store(math.MaxInt64) // until the group has said whom it follows
 		e.settings.OnChange("replication-durability", func(string) { g.count() })
 	}
+	e.settings.OnChange("availability-zone", func(zone string) {
+		if m := g.Present(); m != nil {
+			m.Move(func(at *group.Member) { at.Zone = zone })
+		}
+	})
 	g.bounded(e.settings.Get("lease-file"))
 	e.settings.OnChange("lease-file", g.bounded)
 	e.settings.Vet([]string{"replication-durability"}, g.mayWait)
@@ -114,7 +119,7 @@ func (c *client) looks(cmd *command) bool {
 // Lease implements member.Server.
 func (g *membership) Lease(until time.Time) {
 	g.Grant(until)
-	g.e.store.HoldExpiryFrom(until.UnixMilli()) // another primary may decide from then on what goes
+	g.e.store.HoldExpiryFrom(g.Wall(until).UnixMilli()) // another primary may decide from then on what expires
 	g.release()
 	g.e.cluster.entered(false)
 }
@@ -180,7 +185,45 @@ func (g *membership) Place() member.Place {
 	if e.cluster.on && e.settings.Bool("cluster-replica-no-failover") {
 		priority = 0 // never by itself; CLUSTER FAILOVER does not ask for it
 	}
-	return member.Place{Follows: state == stageConnected.String(), History: e.changelog.History().ID, Offset: e.changelog.End(), Priority: priority}
+	return member.Place{Follows: state == stageConnected.String(), History: e.changelog.History().ID, Offset: e.changelog.End(), Priority: priority,
+		Sync: g.durability.Int() != 0, Fault: e.follower.fault()}
+}
+
+// Position implements member.Candidate.
+func (g *membership) Position() (p group.Position, durable bool) {
+	e := g.e
+	if !e.changelog.known() || e.follower.following.Load() && !e.follower.inherits() {
+		return p, false
+	}
+	h, end := e.changelog.History(), e.changelog.End()
+	for h.ID != e.changelog.History().ID { // a full sync has ended in between
+		h, end = e.changelog.History(), e.changelog.End()
+	}
+	p = group.Position{History: h.ID, Offset: end}
+	for _, s := range h.Was {
+		p.Forks = append(p.Forks, group.Fork{History: s.ID, Offset: s.End})
+	}
+	return p, e.data.Log() != nil && e.settings.Get("appendfsync") == "always"
+}
+
+// status is the member's, or the cluster's if the member does its part but no requests can be served.
+func (g *membership) status() member.Status {
+	s := g.Status()
+	if s.Code == member.StatusOK && g.e.cluster.on {
+		return g.e.cluster.status()
+	}
+	return s
+}
+
+// NotReady returns why the server does not do its part in its group, its cluster or as a replica; "" if it does.
+func (e *Engine) NotReady() string {
+	if !e.group.on {
+		return e.follower.fault()
+	}
+	if s := e.group.status(); s.Code != member.StatusOK {
+		return s.String()
+	}
+	return ""
 }
 
 // HasData implements member.Server.
@@ -214,15 +257,8 @@ func (e *Engine) joinGroup() error {
 
 // open begins the membership.
 func (g *membership) open(o *member.Options) error {
-	m, err := member.Open(*o)
-	if err != nil {
-		return err
-	}
-	if g.e.cluster.on {
-		g.e.cluster.isCalled(m.ID())
-	}
-	g.Enter(m)
-	return nil
+	o.System, o.Zone = g.e.server.Load().System(), g.e.settings.Get("availability-zone")
+	return g.Open(*o)
 }
 
 var errNoPort = member.ErrNoPort

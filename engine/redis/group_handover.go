@@ -94,12 +94,43 @@ func (g *membership) HandOver(to string) error {
 	return g.e.yield(to, handoverPatience, nil)
 }
 
-// retire hands the role over before the server stops, if there is somebody to take it.
+// retire hands the role over before the server stops, if a replica can take it or soon will.
 func (g *membership) retire() {
-	if m := g.Present(); m != nil && m.Heirs() && g.e.replicas.hand.begin() {
+	m := g.Present()
+	if m != nil && m.AwaitSuccessor(time.Duration(g.e.settings.Int("shutdown-timeout"))*time.Second) && g.e.replicas.hand.begin() {
 		m.StopsIn(2 * stopPatience)
-		_ = g.e.yield("", stopPatience, nil)
+		if g.e.yield("", stopPatience, nil) == nil {
+			m.Retire()
+		}
 	}
+}
+
+// stopping keeps the server from being promoted while it prepares to stop.
+func (g *membership) stopping(on bool) {
+	if m := g.Present(); m != nil {
+		m.Stopping(on)
+	}
+}
+
+// stopped notifies the group that the server's data is on disk and final.
+func (g *membership) stopped() {
+	if m := g.Present(); m != nil {
+		m.Stopped()
+	}
+}
+
+// SENTINEL TAKEOVER master-name
+func cmdSENTINELtakeover(c *client) error { return c.orderMember(c.e.group.TakeOver) }
+
+// SENTINEL LEAVE master-name
+func cmdSENTINELleave(c *client) error { return c.orderMember(c.e.group.Depart) }
+
+// orderMember suspends the client until an operator's order has been carried out.
+func (c *client) orderMember(order func() error) error {
+	if string(c.args[2]) != c.e.settings.Get("group") {
+		return errNoMaster
+	}
+	return c.alter(order)
 }
 
 // SENTINEL FAILOVER master-name

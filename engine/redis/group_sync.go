@@ -78,7 +78,7 @@ func (g *membership) reach(pos uint64) engine.Reached {
 		return engine.Open
 	case !g.Leased():
 		return engine.Never
-	case pos <= g.safe.Load():
+	case pos <= g.safe.Load() && g.Fresh():
 		return engine.Open
 	}
 	g.ask(pos)
@@ -103,7 +103,7 @@ func (c *client) holdReads() {
 	}
 	if !g.Leased() {
 		c.conn.Kill(lateReply)
-	} else if end := c.e.changelog.End(); end > g.safe.Load() {
-		c.conn.HoldFor(end)
+	} else if end := c.e.changelog.End(); end > g.safe.Load() || !g.Fresh() {
+		c.conn.HoldFor(max(end, 1))
 	}
 }

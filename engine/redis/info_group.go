@@ -2,10 +2,24 @@
 
 package redis
 
-import "github.com/cachesrv/cachesrv/engine/stat"
+import (
+	"github.com/cachesrv/cachesrv/engine/group/member"
+	"github.com/cachesrv/cachesrv/engine/stat"
+)
 
 var groupRows = []infoRow{
 	stat.Text("group_name", inGroup(func(g *membership) any { return g.e.settings.Get("group") })),
+	stat.Text("group_status", ofMember(func(g *membership) any { return g.status().Code })),
+	stat.Text("group_status_reason", ofMember(func(g *membership) any { return g.status().Reason })),
+	stat.Gauge("group_ready", "1 while this member does its part; otherwise group_status says why not.", "", ofMember(func(g *membership) any {
+		return flagOf(g.status().Code == member.StatusOK)
+	})),
+	stat.Gauge("group_previous_secrets", "Secrets that are no longer configured but still accepted; 0 when a rotation has finished.", "", inGroup(func(g *membership) any {
+		if m := g.Present(); m != nil {
+			return m.PreviousSecrets()
+		}
+		return nil
+	})),
 	stat.Gauge("group_term", "How many primaries the group has had, as far as this member knows.", "", inGroup(func(g *membership) any {
 		if m := g.Present(); m != nil {
 			return m.State().Term
@@ -46,6 +60,16 @@ var groupRows = []infoRow{
 func inGroup(read func(g *membership) any) func(*reading) any {
 	return func(r *reading) any {
 		if !r.e.group.on || r.e.cluster.on && r.e.group.Present() == nil {
+			return nil
+		}
+		return read(&r.e.group)
+	}
+}
+
+// ofMember is inGroup for rows that also say why a node of a cluster has no member.
+func ofMember(read func(g *membership) any) func(*reading) any {
+	return func(r *reading) any {
+		if !r.e.group.on {
 			return nil
 		}
 		return read(&r.e.group)

@@ -108,6 +108,7 @@ func (e *Engine) prepareStop(w stopWish) (err error) {
 	if hasty {
 		s.hasty.Store(true)
 	}
+	e.group.stopping(true)
 	if (!w.now || w.failover) && !hasty {
 		e.group.retire()
 	}
@@ -130,8 +131,12 @@ func (e *Engine) prepareStop(w stopWish) (err error) {
 		if last {
 			e.changelog.Hush(changelog.Stopping, false)
 			e.holdChanges(false)
+			e.group.stopping(false)
 		}
 		return err
+	}
+	if !hasty && (e.data.Log() != nil || err == nil && !w.nosave && (w.save || e.data.SavesByRule())) {
+		e.group.stopped()
 	}
 	return nil
 }

@@ -11,26 +11,43 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group"
 )
 
-// astray is for how long a replica in step may be without the stream: it would lose all that has come since.
-const astray = 5 * time.Second
+// astray is for how long an in-sync replica may be without the stream: promoting it would lose all that came since.
+// One that stays in sync across a promotion gets only reconnect, since synchronous replies wait for it.
+const (
+	astray    = 5 * time.Second
+	reconnect = time.Second
+)
 
-// acknowledge answers a beacon.
+// acknowledge responds to a heartbeat.
 func (m *Member) acknowledge(b group.Beacon) *reply {
 	m.mu.Lock()
-	r := &reply{Acknowledged: m.node.Acknowledge(m.clock(), b)}
+	r := &reply{Acknowledged: m.node.Acknowledge(m.clock(), b), Renounced: m.node.Renounced()}
 	if r.Acknowledged {
 		m.cut = false
 	}
 	m.mu.Unlock()
 	if m.o.Server != nil {
-		r.Place = m.o.Server.Place()
-		r.Place.Follows = r.Place.Follows && !m.consensus.files.refused.Load() // it would not learn that it is the primary
+		r.Place = m.place()
 	}
 	return r
 }
 
+// place is the server's Place, with the member's own reasons against a promotion.
+func (m *Member) place() Place {
+	p := m.o.Server.Place()
+	switch {
+	case m.stopping.Load():
+		p.Fault = "the server is stopping"
+	case m.consensus.files.refused.Load(): // it would not learn that it is the primary
+		p.Fault = "the Raft log cannot be written; free disk space in " + m.o.Dir
+	}
+	p.Follows = p.Follows && p.Fault == ""
+	return p
+}
+
 // beat has every other server get beacons, if this one is the primary.
 func (m *Member) beat() {
+	m.requestGrants()
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !m.node.Leads() || m.closing() {
@@ -57,8 +74,9 @@ func (m *Member) beaconTo(id string) {
 	t := time.NewTicker(pause)
 	defer t.Stop()
 	var followed time.Time // when it last had the stream
-	before := uint64(0)    // how long that was at the last beacon
-	need := uint64(0)      // what it must have to be in step
+	term := uint64(0)
+	before := uint64(0) // how long that was at the last beacon
+	need := uint64(0)   // what it must have to be in step
 	for {
 		m.mu.Lock()
 		b, leads := m.node.Beacon(m.clock())
@@ -69,14 +87,21 @@ func (m *Member) beaconTo(id string) {
 			return
 		}
 		m.mu.Unlock()
+		if b.Term != term {
+			term, followed, before, pause = b.Term, time.Now().Add(reconnect-astray), 0, fastTick
+			t.Reset(pause)
+		}
 		if conn == nil {
-			var ended bool
-			if conn, ended = m.reach(o); ended {
+			var f fate
+			if conn, f = m.reach(o); f != unknown {
 				m.drop(id)
 			}
 		}
 		if conn != nil {
 			place := m.o.Server.Place()
+			m.mu.Lock()
+			b.Sent, b.Short, m.short = m.clock(), place.Sync, place.Sync
+			m.mu.Unlock()
 			r, err := call(conn, &request{Beacon: &b}, patience)
 			if err != nil {
 				_ = conn.Close()
@@ -86,9 +111,11 @@ func (m *Member) beaconTo(id string) {
 			}
 			if r.Place.Follows && r.Place.History == place.History && r.Place.Offset >= before {
 				followed = time.Now()
+			} else if r.Place.Fault != "" {
+				followed = time.Time{}
 			}
 			before = place.Offset
-			if r.Acknowledged && m.acknowledged(id, b, time.Since(followed), r.Place.Offset >= need) {
+			if m.acknowledged(id, b, r, time.Since(followed), r.Place.Offset >= need) {
 				need = m.o.Server.Place().Offset // from here on nothing is acknowledged without it
 				pause = fastTick
 				t.Reset(pause)
@@ -106,13 +133,21 @@ func (m *Member) beaconTo(id string) {
 	}
 }
 
-// acknowledged takes note that a server has acknowledged a beacon, and has it in step or not. behind is since when it has not had the stream; whole: it has what was
-// acknowledged before replies waited for it. bound: they do so from now on.
-func (m *Member) acknowledged(id string, b group.Beacon, behind time.Duration, whole bool) (bound bool) {
+// acknowledged handles the reply to a heartbeat, and admits or drops the replica. behind is for how long it has not had
+// the stream; whole: it has what was acknowledged before replies waited for it. bound: they wait from now on.
+func (m *Member) acknowledged(id string, b group.Beacon, r *reply, behind time.Duration, whole bool) (bound bool) {
 	var c *group.Change
 	m.mu.Lock()
-	m.node.Acked(id, b)
+	if r.Acknowledged {
+		m.node.Acked(id, b)
+	}
+	if r.Place.Fault == "" && r.Place.Priority != 0 {
+		m.responded = time.Now()
+	}
 	switch {
+	case !r.Acknowledged:
+		m.node.Unbind(id)
+		c = m.node.Overrule(id, r.Renounced)
 	case behind > astray:
 		m.node.Unbind(id)
 		c = m.node.Drop(id)
@@ -141,20 +176,41 @@ func (m *Member) drop(id string) {
 	m.propose(c)
 }
 
-// reach connects to a member. ended: the process that the group knows has ended for certain, since nobody listens at its port, or somebody else. Where machines have names, another program carries the
-// connections between them, and may be what has ended.
-func (m *Member) reach(o *group.Member) (conn net.Conn, ended bool) {
+// fate is what a failed connection says about a member's process.
+type fate int
+
+const (
+	unknown fate = iota
+	refused      // its port refuses connections: it has probably exited, but a firewall can do that too
+	exited       // certainly: another process responds at its address, or that is local and has no listener
+)
+
+// reach connects to a member. A refusal from another named machine says nothing: a proxy carries those connections,
+// and may be what has exited.
+func (m *Member) reach(o *group.Member) (net.Conn, fate) {
 	conn, w, err := m.dial(o.ID, control(o), false, patience)
 	switch {
-	case errors.Is(err, syscall.ECONNREFUSED):
-		return nil, o.Machine == m.At().Machine
+	case errors.Is(err, syscall.ECONNREFUSED) && o.Machine == m.At().Machine:
+		if m.o.System.Vacant(control(o)) {
+			return nil, exited
+		}
+		return nil, refused
 	case w != nil && w.ID != "" && (w.ID != o.ID || w.Boot != o.Boot):
 		if conn != nil {
 			_ = conn.Close()
 		}
-		return nil, true
+		return nil, exited
 	}
-	return conn, false
+	return conn, unknown
+}
+
+// probe is reach without the connection.
+func (m *Member) probe(o *group.Member) (responds bool, f fate) {
+	conn, f := m.reach(o)
+	if conn != nil {
+		_ = conn.Close()
+	}
+	return conn != nil, f
 }
 
 // Renounce has this member not keep its primary going any more, and returns when that, without others in step, takes no writes.
@@ -165,42 +221,44 @@ func (m *Member) Renounce() {
 	m.rest(left)
 }
 
-// Ended tells whether a member's process, as the group knows it, has ended for certain.
+// Ended reports whether a member's process, as the group knows it, has certainly exited.
 func (m *Member) Ended(o *group.Member) bool {
-	conn, ended := m.reach(o)
-	if conn != nil {
-		_ = conn.Close()
-	}
-	return ended
+	_, f := m.probe(o)
+	return f == exited
 }
 
-// watchPrimary finds out what has become of the primary whose beacons have ended with their connection. One that is only silent may be alive, and have a lease.
+// watchPrimary probes a primary whose heartbeat connection has been closed. One that is only silent may be alive.
 func (m *Member) watchPrimary() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	s := m.node.State()
 	p := s.Find(s.Primary)
-	if !m.cut || m.probing || p == nil || p.ID == m.id {
+	if p == nil || p.ID == m.id || m.o.Server == nil {
+		m.cut = false
+	}
+	if !m.cut || m.probing {
 		return
 	}
 	m.probing = true
 	m.start("search for the primary", func() {
-		conn, ended := m.reach(p)
-		for pause := fastTick; conn == nil && !ended && pause < tick; pause *= 2 { // a process that ends may close its port after its connections
+		responds, f := m.probe(p)
+		for pause := fastTick; !responds && f == unknown && pause < tick; pause *= 2 { // a process that exits may close its port last
 			m.rest(pause)
-			conn, ended = m.reach(p)
-		}
-		if conn != nil {
-			_ = conn.Close()
+			responds, f = m.probe(p)
 		}
 		m.mu.Lock()
-		if m.probing = false; ended {
-			m.cut = false
+		switch m.probing = false; f {
+		case exited:
 			m.node.Ended(p.Boot)
+		case refused:
+			m.node.Refused(p.Boot)
+		}
+		if f != unknown && m.node.State().Term == s.Term {
+			m.cut = false
 		}
 		m.mu.Unlock()
-		if ended {
-			m.log.Warn("The primary's process has ended", "primary", p.Address())
+		if f != unknown {
+			m.log.Warn("The primary's port refuses connections", "primary", p.Address(), "exited", f == exited)
 			wake(m.due)
 		}
 	})

@@ -25,17 +25,20 @@ type request struct {
 	HandOver bool          `json:",omitempty"` // to the primary
 	To       string        `json:",omitempty"` // HandOver: the address of the replica; "": any
 	Claim    *group.Claim  `json:",omitempty"` // the others go to the leader of the consensus
+	Grant    *grantRequest `json:",omitempty"`
 	Reset    bool          `json:",omitempty"`
 	Where    bool          `json:",omitempty"` // how much is agreed by now
 
 	Entry json.RawMessage `json:",omitempty"` // for the log
 
 	// To anybody:
-	Log   bool            `json:",omitempty"` // how far its log is
-	Gone  string          `json:",omitempty"` // whether it leads, and that member's vote does not count any more
-	Led   uint64          `json:",omitempty"` // whether it follows the leader of that term, and how long ago it has acknowledged one before
-	Ask   json.RawMessage `json:",omitempty"` // for the server: see Options.Ask
-	Await uint64          `json:",omitempty"` // until its server obeys the log up to there, or for a while
+	Report   bool            `json:",omitempty"` // a replica's passive claim; whether a server is the primary
+	Renounce uint64          `json:",omitempty"` // stop acknowledging the primary of that term, and claim its role
+	Log      bool            `json:",omitempty"` // how far its log is
+	Gone     string          `json:",omitempty"` // whether it leads, and that member's vote does not count any more
+	Led      uint64          `json:",omitempty"` // whether it follows the leader of that term, and how long ago it has acknowledged one before
+	Ask      json.RawMessage `json:",omitempty"` // for the server: see Options.Ask
+	Await    uint64          `json:",omitempty"` // until its server obeys the log up to there, or for a while
 
 	from string // the host that asks; "": this one
 }
@@ -44,8 +47,13 @@ type reply struct {
 	Error  string `json:",omitempty"`
 	Leader string `json:",omitempty"` // who is to be asked instead: address of its control port
 
-	Acknowledged bool  `json:",omitempty"`
-	Place        Place `json:",omitzero"`
+	Acknowledged bool   `json:",omitempty"`
+	Place        Place  `json:",omitzero"`
+	Renounced    uint64 `json:",omitempty"` // Beacon: see group.Node.Renounced
+
+	Report  *group.Claim  `json:",omitempty"`
+	Blocked string        `json:",omitempty"` // Claim: why the election cannot end
+	Lease   time.Duration `json:",omitempty"` // Grant
 
 	Answer json.RawMessage `json:",omitempty"`
 	Index  uint64          `json:",omitempty"` // where the log is; Entry: behind that one
@@ -91,6 +99,9 @@ func (m *Member) answer(q *request) *reply {
 	if q.Ask != nil {
 		return m.answerAsk(q.Ask)
 	}
+	if q.Report || q.Renounce != 0 {
+		return m.report(q.Renounce)
+	}
 	if q.Log {
 		return &reply{Index: m.consensus.raft.LastIndex()}
 	}
@@ -114,10 +125,14 @@ func (m *Member) answer(q *request) *reply {
 	var err error
 	switch {
 	case q.Claim != nil:
-		m.mu.Lock()
-		m.claimed(*q.Claim)
-		m.mu.Unlock()
+		blocked := m.claimed(*q.Claim)
 		wake(m.vote)
+		return &reply{Blocked: blocked}
+	case q.Grant != nil:
+		var lease time.Duration
+		if lease, err = m.grant(q.Grant); err == nil {
+			return &reply{Lease: lease}
+		}
 	case q.Reset:
 		err = m.reset()
 	case q.Where && m.o.Patience != nil:
@@ -271,6 +286,9 @@ func (m *Member) join(pause time.Duration) {
 	case strings.Contains(err.Error(), errTwin.Error()): // while nobody leads, that still holds
 		m.refused.Store(true)
 	}
+	m.mu.Lock()
+	m.health.join = err
+	m.mu.Unlock()
 	if err != nil && (m.refused.Load() || m.clock() > 5*patience) { // the members of a new group need some time
 		m.say("This member cannot join its group yet", err)
 	}
@@ -294,6 +312,9 @@ func (m *Member) enter(entry []byte, from string) (found string, err error) {
 		if len(m.Agreed().Members()) == 0 {
 			return "", errFounding
 		}
+		if err := m.outdated(&c.Member); err != nil {
+			return "", err
+		}
 		at := control(&c.Member)
 		conn, _, err := m.dial(c.Member.ID, at, false, patience)
 		if err != nil {
@@ -314,6 +335,20 @@ func (m *Member) enter(entry []byte, from string) (found string, err error) {
 	return "", m.consensus.apply(entry)
 }
 
+// outdated refuses a member whose program would compute another state from the entries that the log may hold.
+func (m *Member) outdated(o *group.Member) error {
+	if o.Level >= group.Level {
+		return nil
+	}
+	a := m.Agreed()
+	for _, other := range a.Members() {
+		if _, s := a.Group(other.ID); s.Level > o.Level {
+			return fmt.Errorf("all members have been upgraded, and use rules that this release lacks: run cachesrv %s or later", m.o.Version)
+		}
+	}
+	return nil
+}
+
 var errTwin = errors.New("another process is this member")
 
 // twin tells of a process that is a member already which another one wants to be, with a copy of its directory.
@@ -323,11 +358,9 @@ func (m *Member) twin(o *group.Member) error {
 	if old == nil || old.Boot == o.Boot || control(old) == control(o) {
 		return nil
 	}
-	conn, _ := m.reach(old)
-	if conn == nil {
+	if responds, _ := m.probe(old); !responds {
 		return nil
 	}
-	_ = conn.Close()
 	return fmt.Errorf("%w, at %s: stop one of them, or have this one begin anew without the files that it has in dir", errTwin, old.Address())
 }
 

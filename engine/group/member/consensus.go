@@ -49,7 +49,7 @@ func openConsensus(m *Member, f *files) (*consensus, error) {
 	c.ShutdownOnRemove = false // a leader that stops voting may still be a member
 	wire := newWire(m)
 	known, err := raft.HasExistingState(f, f, f.snapshots)
-	if err == nil && !known && len(m.o.Join) == 0 {
+	if err == nil && !known && len(m.o.Join) == 0 && m.generation == "" {
 		m.log.Info("This member founds its group", "group", m.o.Group)
 		err = raft.BootstrapCluster(c, f, f, f.snapshots, wire, raft.Configuration{Servers: []raft.Server{{ID: c.LocalID, Address: wire.LocalAddr()}}})
 	}
@@ -123,11 +123,16 @@ func (c *consensus) stand() {
 // standTime is what an election may take until the next member stands for one.
 const standTime = 200 * time.Millisecond
 
-// ended is told that a member's connection has. If that led, and its process has ended for certain, nobody waits for its signs of life: those that vote stand for election, one after the other.
+// ended is called when a member's Raft connection has been closed. If that was the leader and its port refuses
+// connections, the voters start elections one after the other, without waiting for the timeout. That is safe even if
+// the leader is alive.
 func (c *consensus) ended(id string) {
 	_, s := c.m.Agreed().Group(id)
 	o := s.Find(id)
-	if o == nil || id == c.m.id || c.m.Leader() != id || !c.votes() || !c.m.Ended(o) {
+	if o == nil || id == c.m.id || c.m.Leader() != id || !c.votes() {
+		return
+	}
+	if _, f := c.m.probe(o); f == unknown {
 		return
 	}
 	for _, s := range c.servers() {

@@ -3,6 +3,7 @@
 package member
 
 import (
+	"context"
 	"crypto/tls"
 	"encoding/binary"
 	"encoding/json"
@@ -44,6 +45,10 @@ type greeting struct {
 	Raft     bool   // the connection is for the consensus
 	Cast     bool   `json:",omitempty"` // it carries messages to all members
 	Stream   string `json:",omitempty"` // it is for the server: see Options.Stream
+
+	Level      int         `json:",omitempty"` // see group.Level
+	Generation string      `json:",omitempty"` // see recover.go
+	Stop       *group.Stop `json:",omitempty"` // see Member.Stopped
 }
 
 // welcome is the reply.
@@ -52,6 +57,9 @@ type welcome struct {
 	ID, Boot string
 	Met      map[string]string `json:",omitempty"` // where others were, if nobody leads
 	Within   string            `json:",omitempty"` // to who is still in the log that this member's own has taken the place of: that one
+
+	Generation string      `json:",omitempty"`
+	Stop       *group.Stop `json:",omitempty"`
 }
 
 // patience is how long another member may take for a greeting or a reply.
@@ -101,7 +109,7 @@ func openDoor(m *Member) (*door, error) {
 	for _, host := range m.o.Listen {
 		host, optional := strings.CutPrefix(host, "-")
 		network, host := config.HostOf(host)
-		l, err := net.Listen(network, net.JoinHostPort(host, strconv.Itoa(d.port)))
+		l, err := m.o.System.Listen(network, net.JoinHostPort(host, strconv.Itoa(d.port)))
 		if err != nil && !optional {
 			d.close()
 			return nil, fmt.Errorf("the group's control port (that of clients and 10000): %w", err)
@@ -178,7 +186,11 @@ func (d *door) greet(raw net.Conn) {
 		d.end(raw)
 		return
 	}
-	w := welcome{ID: m.id, Boot: m.boot, Error: m.refusal(&g)}
+	w := welcome{ID: m.id, Boot: m.boot, Error: m.refusal(&g), Generation: m.generation, Stop: m.stopNotice()}
+	if host, _, err := net.SplitHostPort(raw.RemoteAddr().String()); err == nil && g.Group == m.o.Group {
+		m.sighted(g.From, g.Stop)
+		m.meetGeneration(g.Generation, net.JoinHostPort(host, strconv.Itoa(g.Door)))
+	}
 	if m.met.welcomes(raw, &g); m.consensus.leader() == "" {
 		w.Met = m.met.all()
 	}
@@ -232,8 +244,14 @@ func (m *Member) refusal(g *greeting) string {
 		return fmt.Sprintf("this is a member of the group %q, not of %q", m.o.Group, g.Group)
 	case g.To != "" && g.To != m.id, g.Within != "" && g.Within != m.within:
 		return errOther.Error()
+	case g.Generation != m.generation:
+		return errGeneration.Error()
 	case g.Raft && m.refused.Load():
 		return errTwin.Error()
+	case g.Raft:
+		if err := m.outdated(&group.Member{Level: g.Level}); err != nil {
+			return err.Error()
+		}
 	}
 	return ""
 }
@@ -248,8 +266,10 @@ func (m *Member) dial(to, address string, raft bool, patience time.Duration) (ne
 }
 
 func (m *Member) connect(g *greeting, address string, patience time.Duration) (net.Conn, *welcome, error) {
-	g.From, g.Door = m.id, m.door.port
-	raw, err := net.DialTimeout("tcp", address, patience)
+	g.From, g.Door, g.Level, g.Generation, g.Stop = m.id, m.door.port, group.Level, m.generation, m.stopNotice()
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	raw, err := m.o.System.Dial(ctx, "", address)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -266,6 +286,10 @@ func (m *Member) connect(g *greeting, address string, patience time.Duration) (n
 	if w.ID != "" { // also if it is not the one that was looked for
 		m.met.note(w.ID, address)
 		m.met.hear(w.Met)
+		m.sighted(w.ID, w.Stop)
+	}
+	if w.Error == errGeneration.Error() {
+		m.meetGeneration(w.Generation, address)
 	}
 	if w.Within != "" {
 		m.desert(address, w.Within)

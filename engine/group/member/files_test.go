@@ -15,7 +15,7 @@ import (
 // TestDecisionsNeedNoRoomOnTheDisk: as long as the file does not grow, a full disk takes them.
 func TestDecisionsNeedNoRoomOnTheDisk(t *testing.T) {
 	dir := t.TempDir()
-	f, err := openFiles(dir, "", "", hclog.NewNullLogger(), nil)
+	f, err := openFiles(boltDisk{log: hclog.NewNullLogger()}, dir, "", hclog.NewNullLogger(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +44,7 @@ func TestADirectoryComesAlongToAnotherPort(t *testing.T) {
 	open := func(port string) *files {
 		t.Helper()
 		dir := filepath.Join(above, "group-"+port)
-		f, err := openFiles(dir, FormerDir(dir), "", hclog.NewNullLogger(), nil)
+		f, err := openFiles(boltDisk{FormerDir(dir), hclog.NewNullLogger()}, dir, "", hclog.NewNullLogger(), nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -6,13 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine/group"
 )
 
 var (
-	errNoReplica = errors.New("no replica is in step with this server")
+	errNoReplica = errors.New("no in-sync replica can be promoted")
 	errNotLead   = errors.New("this server is not the primary of its group")
 	errStays     = errors.New("the group has not agreed, so this server stays the primary")
 )
@@ -22,26 +23,31 @@ func (m *Member) HandOver(to string, patience time.Duration) error {
 	for begin := time.Now(); ; m.rest(5 * time.Millisecond) {
 		m.mu.Lock()
 		b, leads := m.node.Beacon(m.clock())
+		b.Short = m.short
 		s := m.node.State()
 		m.mu.Unlock()
 		if !leads {
 			return errNotLead
 		}
-		any := false
+		fit := false
 		for i := range s.Members {
 			o := &s.Members[i]
 			if !o.InStep || to == "" && o.Stays || to != "" && o.Address() != to {
 				continue
 			}
-			any = true
-			if r, err := m.ask(o.ID, control(o), &request{Beacon: &b}); err == nil && r.Place.Follows && r.Place.Offset >= m.o.Server.Place().Offset {
+			r, err := m.ask(o.ID, control(o), &request{Beacon: &b})
+			if errors.Is(err, syscall.ECONNREFUSED) || err == nil && (r.Place.Fault != "" || to == "" && r.Place.Priority == 0) {
+				continue
+			}
+			fit = true
+			if own := m.o.Server.Place(); err == nil && r.Place.Follows && r.Place.History == own.History && r.Place.Offset >= own.Offset {
 				return m.yield(o.ID)
 			}
 		}
 		switch {
-		case !any && to != "":
-			return fmt.Errorf("%s is no replica in step with this server", to)
-		case !any:
+		case !fit && to != "":
+			return fmt.Errorf("%s is not an in-sync replica that can be promoted", to)
+		case !fit:
 			return errNoReplica
 		case time.Since(begin) > patience:
 			return fmt.Errorf("no replica has had all data within %v", patience)
@@ -91,6 +97,9 @@ func (m *Member) yield(id string) error {
 	m.mu.Unlock()
 	if c == nil {
 		return errNoReplica
+	}
+	if m.stopping.Load() {
+		c.Keep = slices.DeleteFunc(c.Keep, func(kept string) bool { return kept == m.id })
 	}
 	err := errNoLeader
 	for {

@@ -3,7 +3,7 @@
 package member
 
 import (
-	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -15,79 +15,6 @@ import (
 // arrangePeriod is how often the leader looks whether the right members vote, beside when the members change.
 const arrangePeriod = 500 * time.Millisecond
 
-// lead decides about claims as they come.
-func (m *Member) lead() {
-	for {
-		select {
-		case <-m.quit:
-			return
-		case <-m.vote:
-		}
-		if m.consensus.leads() {
-			m.elect()
-		}
-	}
-}
-
-// elect ends an election if it is time for that.
-func (m *Member) elect() {
-	m.mu.Lock()
-	chosen := map[string]*group.Change{}
-	for name, e := range m.elections {
-		s := m.groupNamed(name)
-		if s == nil {
-			delete(m.elections, name)
-		} else if c := e.Choose(m.clock(), s, nil); c != nil {
-			chosen[name] = c
-		}
-	}
-	a := m.agreed
-	m.mu.Unlock()
-	for name, c := range chosen { // a group that has to find out who is silent must not keep the others waiting
-		m.once("election in "+name, func() { m.decide(a, c) })
-	}
-}
-
-// claimed takes a claim to the election in the group of who makes it. mu is held.
-func (m *Member) claimed(c group.Claim) {
-	name, _ := m.agreed.Group(c.ID)
-	if m.elections[name] == nil {
-		m.elections[name] = &group.Election{}
-	}
-	m.elections[name].Claim(m.clock(), c)
-}
-
-// groupNamed gives a group, nil if it is gone. mu is held.
-func (m *Member) groupNamed(name string) *group.State {
-	for _, o := range m.agreed.Members() {
-		if n, s := m.agreed.Group(o.ID); n == name {
-			return s
-		}
-	}
-	return nil
-}
-
-// decide ends an election.
-func (m *Member) decide(a Agreement, c *group.Change) {
-	_, s := a.Group(c.ID)
-	if !c.Proven {
-		c.Silent = m.silent(s, 10*raftTimeout)
-		// One group of many may well have lost most of its servers. The network is to blame if most of all are silent.
-		if all := (&group.State{Members: a.Members()}); s.Mostly(c.Silent) && len(all.Members) > len(s.Members) && !all.Mostly(m.silent(all, 10*raftTimeout)) {
-			c.Silent = nil
-		}
-	}
-	err := m.consensus.change(c)
-	switch {
-	case errors.Is(err, group.ErrManySilent):
-		m.say("The primary is silent, and there is no failover", err)
-	case err != nil:
-		m.log.Debug("The election goes on", "error", err)
-	default:
-		m.log.Warn("The group has a new primary", "primary", s.Find(c.ID).Address())
-	}
-}
-
 // Reset has the group forget the members that do not answer. The primary is only forgotten if its process has certainly ended: else it might still take writes.
 func (m *Member) Reset() error {
 	_, err := m.toLeader(&request{Reset: true})
@@ -96,15 +23,9 @@ func (m *Member) Reset() error {
 
 func (m *Member) reset() error {
 	s := m.State()
-	for _, id := range m.silent(s, 0) {
-		if id == s.Primary {
-			conn, ended := m.reach(s.Find(id))
-			if conn != nil {
-				_ = conn.Close()
-			}
-			if !ended {
-				continue
-			}
+	for _, id := range m.silent(s) {
+		if id == s.Primary && !m.Ended(s.Find(id)) {
+			continue
 		}
 		if err := m.consensus.change(&group.Change{Action: group.Forget, ID: id}); err != nil {
 			return err
@@ -114,19 +35,12 @@ func (m *Member) reset() error {
 	return nil
 }
 
-// silent are the members that do not answer now. Those that have answered signs of life until lately are taken at that, and not asked.
-func (m *Member) silent(s *group.State, lately time.Duration) (ids []string) {
+// silent returns the members that do not respond now. One that has just acknowledged a Raft heartbeat is not asked.
+func (m *Member) silent(s *group.State) (ids []string) {
 	var mu sync.Mutex
 	var all sync.WaitGroup
 	for _, o := range s.Members {
-		ago := time.Since(m.consensus.wire.confirmed(raft.ServerID(o.ID)))
-		switch {
-		case o.ID == m.id || ago < raftTimeout:
-			continue
-		case ago < lately:
-			mu.Lock()
-			ids = append(ids, o.ID)
-			mu.Unlock()
+		if o.ID == m.id || time.Since(m.consensus.wire.confirmed(raft.ServerID(o.ID))) < raftTimeout {
 			continue
 		}
 		all.Add(1)
@@ -149,7 +63,7 @@ func (m *Member) silent(s *group.State, lately time.Duration) (ids []string) {
 // MostAnswer tells whether more than half of those that vote do now, so that they can decide, or soon will.
 func (m *Member) MostAnswer() bool {
 	voters := &group.State{Members: m.voters()}
-	return 2*len(m.silent(voters, 0)) < len(voters.Members)
+	return 2*len(m.silent(voters)) < len(voters.Members)
 }
 
 // voters are the members that decide.
@@ -186,6 +100,7 @@ func (m *Member) arrange() {
 			continue
 		}
 		m.tellSilent(&quiet)
+		m.upgrade()
 		a := m.Agreed()
 		voters, stepped, err := m.consensus.arrange(a)
 		switch {
@@ -200,6 +115,24 @@ func (m *Member) arrange() {
 	}
 }
 
+// upgrade raises the level of the groups once every member of the log implements it.
+func (m *Member) upgrade() {
+	a := m.Agreed()
+	members := a.Members()
+	if a == m.upgraded || slices.ContainsFunc(members, func(o group.Member) bool { return o.Level < group.Level }) {
+		return
+	}
+	for _, o := range members {
+		if _, s := m.Agreed().Group(o.ID); !o.Arbiter && s.Level < group.Level {
+			if err := m.consensus.change(&group.Change{Action: group.Upgrade, ID: o.ID, Level: group.Level}); err != nil {
+				m.log.Debug("Cannot raise the level of the group yet", "error", err)
+				return
+			}
+		}
+	}
+	m.upgraded = a
+}
+
 // lookAgain looks for members that were silent and answer now.
 func (m *Member) lookAgain(a Agreement) {
 	for _, id := range absent(a) {
@@ -209,11 +142,9 @@ func (m *Member) lookAgain(a Agreement) {
 			continue
 		}
 		m.once("look for "+id, func() {
-			conn, _ := m.reach(o)
-			if conn == nil {
+			if responds, _ := m.probe(o); !responds {
 				return
 			}
-			_ = conn.Close()
 			m.log.Info("A member answers again", "member", o.Address())
 			if err := m.Propose(a.(Census).Answers(id, true), false); err != nil {
 				m.log.Debug("A change has not come about", "error", err) // it will be proposed again

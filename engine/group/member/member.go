@@ -34,6 +34,12 @@ type Options struct {
 	Log          hclog.Logger
 	Server       Server // nil: it is an arbiter
 
+	System  engine.System        // nil: the real host. If it is also a Disk, that holds the Raft log
+	Timeout func() time.Duration // how long a silent primary is waited for at least; nil: until its lease has expired
+
+	generation string                           // of a plain group that is recovered or rejoined; "": the stored one
+	superseded func(generation, control string) // called when a member of a later generation is met
+
 	// What may be nil:
 	Within   string                             // with Begin: which log the member joins, as Member.Within of another one says; who has left one is still known there by its id and address. A founder without it gives its log a new name
 	Left     string                             // with Within: the log that its members have given up for this one, since it could not decide any more. Who is still in that is told so
@@ -68,12 +74,20 @@ type Server interface {
 	HasData() bool
 }
 
+// Candidate is a Server whose data elections can compare with that of others, across restarts and promotions.
+type Candidate interface {
+	// Position identifies its data. durable: that was loaded from a log which is flushed to disk before every reply.
+	Position() (p group.Position, durable bool)
+}
+
 // Place is where a server's data is in the stream of changes.
 type Place struct {
 	Follows  bool   // the stream comes from the primary, and all data has come
 	History  string // id of the stream
 	Offset   uint64
 	Priority int
+	Sync     bool   `json:",omitempty"` // replication-durability is sync
+	Fault    string `json:",omitempty"` // why it must not be promoted
 }
 
 // Member is one. Its methods may be called from any goroutine.
@@ -85,6 +99,9 @@ type Member struct {
 	within  string
 	left    string // see Options.Left
 	started time.Time
+
+	generation string    // see recover.go
+	upgraded   Agreement // the last one that upgrade has dealt with; it belongs to the goroutine of arrange
 
 	mu        sync.Mutex   // guards what follows; inside of it only the server's Lease is called
 	at        group.Member // where others reach it
@@ -103,18 +120,28 @@ type Member struct {
 	deserted  bool                       // the others have gone on in another log, and may have given its place away for good
 	next      chan struct{}              // closed when obeyed has grown
 	said      string                     // the last reason why there is no failover, in the log
+	skew      time.Duration              // of the wall clock against the monotonic one, at the last look
+	short     bool                       // the last heartbeat sent was Short
+	grants    grants                     // as the Raft leader
+	blocked   map[string]string          // as the Raft leader, by group: why its election cannot end
+	responded time.Time                  // when a replica that could become a successor last acknowledged a heartbeat
+	forced    time.Time                  // until when an operator's order to take over counts
+	stop      *group.Stop                // the last orderly stop of this member as the primary
+	seen      map[string]*group.Sighting // members that this process has been connected to
+	health    health
 
 	door      *door
 	consensus *consensus
 
-	refused atomic.Bool // another process is this member: this one must not vote in its name
-	met     met
-	calls   pool[net.Conn]
-	casts   casts
-	stops   atomic.Int64          // on the member's clock: when the server ends, whatever has become of its role by then; 0: it goes on
-	index   atomic.Uint64         // of the latest entry that has changed what is agreed
-	obeyed  atomic.Uint64         // up to where the server obeys
-	silence chan raft.Observation // from the consensus
+	refused  atomic.Bool // another process is this member: this one must not vote in its name
+	stopping atomic.Bool // see Stopping
+	met      met
+	calls    pool[net.Conn]
+	casts    casts
+	stops    atomic.Int64          // on the member's clock: when the server ends, whatever has become of its role by then; 0: it goes on
+	index    atomic.Uint64         // of the latest entry that has changed what is agreed
+	obeyed   atomic.Uint64         // up to where the server obeys
+	silence  chan raft.Observation // from the consensus
 
 	due   chan struct{} // something for run
 	vote  chan struct{} // something for lead
@@ -146,6 +173,10 @@ func Open(o Options) (*Member, error) {
 	if _, err := rand.Read(boot); err != nil {
 		return nil, err
 	}
+	if o.System == nil {
+		o.System = engine.OS{}
+	}
+	o.Level = group.Level
 	named := o.Begin != nil // a plain group has its name for that
 	if !named {
 		o.Begin = one{&group.State{}}
@@ -153,13 +184,15 @@ func Open(o Options) (*Member, error) {
 	m := &Member{
 		at: o.Member, agreed: o.Begin, elections: map[string]*group.Election{}, silence: make(chan raft.Observation, 16), casts: casts{to: map[string]*cast{}}, next: make(chan struct{}),
 		o: o, log: o.Log, boot: hex.EncodeToString(boot), started: time.Now(), busy: map[string]bool{}, beacons: map[string]bool{},
+		blocked: map[string]string{}, seen: map[string]*group.Sighting{}, grants: grants{expiry: map[string]time.Duration{}, fenced: map[string]bool{}},
 		due: make(chan struct{}, 1), vote: make(chan struct{}, 1), seats: make(chan struct{}, 1), turn: make(chan struct{}, 1), quit: make(chan struct{}), alone: make(chan struct{}),
 	}
-	files, err := openFiles(o.Dir, o.Former, o.ID, m.log, m.alone)
+	m.skew = m.clockSkew(m.started)
+	files, err := openFiles(diskOf(o.System, o.Former, m.log), o.Dir, o.ID, m.log, m.alone)
 	if err != nil {
 		return nil, err
 	}
-	m.id = files.id
+	m.id, m.stop = files.id, files.lastStop()
 	if o.Recalled != nil {
 		o.Recalled(m.id, files.recall(o.Begin))
 	}
@@ -169,17 +202,19 @@ func Open(o Options) (*Member, error) {
 		}
 		if o.Alone { // those that come back must not be taken for members of the same log
 			m.left = o.Left
-			err = errors.Join(files.BoltStore.Set([]byte("within"), []byte(m.within)), files.BoltStore.Set([]byte("left"), []byte(m.left)))
+			err = errors.Join(files.Store.Set([]byte("within"), []byte(m.within)), files.Store.Set([]byte("left"), []byte(m.left)))
 		} else {
 			m.within, err = files.remember("within", m.within)
 			if err == nil {
 				m.left, err = files.remember("left", o.Left)
 			}
 		}
-		if err != nil {
-			_ = files.Close()
-			return nil, err
-		}
+	} else {
+		m.generation, err = files.generation(o.generation)
+	}
+	if err != nil {
+		_ = files.Close()
+		return nil, err
 	}
 	m.node = group.NewNode(m.id, m.boot, m.clock())
 	if m.door, err = openDoor(m); err != nil {
@@ -191,6 +226,7 @@ func Open(o Options) (*Member, error) {
 		_ = files.Close()
 		return nil, err
 	}
+	m.startRotation(files.Store)
 	m.door.open()
 	m.start("founding", m.consensus.hurry)
 	m.start("member", m.run)
@@ -230,7 +266,7 @@ func (m *Member) start(name string, f func()) {
 	})
 }
 
-// clock is the member's. In a suspended machine it may stand still: then a replica waits longer, and the server sees by the time of day that its lease is over.
+// clock is the member's monotonic clock. It may stop while the host is suspended: see publish.
 func (m *Member) clock() time.Duration { return time.Since(m.started) }
 
 // State is what the member knows to be agreed about its group.
@@ -335,7 +371,10 @@ func (m *Member) learn(a Agreement, index uint64) {
 	if name != m.group {
 		m.group, m.node = name, group.NewNode(m.id, m.boot, m.clock())
 	}
-	m.node.Learn(s)
+	if s.Term != m.node.State().Term {
+		m.cut = true // the new primary may exit before it has connected
+	}
+	m.node.LearnAt(m.clock(), s)
 	m.publish()
 	m.mu.Unlock()
 	m.beat() // at once: run may be resting after its claim
@@ -345,55 +384,14 @@ func (m *Member) learn(a Agreement, index uint64) {
 	wake(m.seats)
 }
 
-// publish tells the server its lease. mu is held: so a later one never comes before an earlier one.
-func (m *Member) publish() {
-	if m.o.Server == nil {
-		return
-	}
-	var needed []string
-	if m.node.Leads() {
-		for _, o := range m.node.Needed() {
-			needed = append(needed, o.Address())
-		}
-	}
-	m.o.Server.Need(needed)
-	switch until := m.node.Until(); {
-	case until == 0, m.deserted:
-		m.o.Server.Lease(time.Time{})
-	case until == group.Forever:
-		if m.o.Patience != nil {
-			if m.touch(); m.behind {
-				m.o.Server.Lease(time.Time{})
-				return
-			}
-			m.o.Server.Lease(m.touched.Add(m.o.Patience()))
-			return
-		}
-		m.o.Server.Lease(m.started.Add(forever))
-	default:
-		m.o.Server.Lease(m.started.Add(until))
-	}
-}
-
-// touch takes note of when this member has heard of the others' decisions. mu is held.
-func (m *Member) touch() {
-	at := m.consensus.touched()
-	if m.o.Patience == nil || !at.After(m.touched) { // a leader that is being chosen has heard of nobody
-		return
-	}
-	m.behind = m.behind || !m.touched.IsZero() && at.Sub(m.touched) > m.o.Patience()
-	m.touched = at
-}
-
-// forever is long enough, and no time that cannot be written.
-const forever = 100 * 365 * 24 * time.Hour
-
 // run does what is due for this member.
 func (m *Member) run() {
 	t := time.NewTimer(0)
 	defer t.Stop()
-	again := fastTick // when it tries again to join: members that come together have to wait for each other
+	again := fastTick     // when it tries again to join: members that come together have to wait for each other
+	var due time.Duration // when t fires
 	for {
+		due = max(due, m.clock())
 		select {
 		case <-m.quit:
 			return
@@ -403,6 +401,12 @@ func (m *Member) run() {
 		m.mu.Lock()
 		joined := m.node.Joined() || m.leaving
 		now := m.clock()
+		if now-due > longTick {
+			m.node.Resumed(now)
+		}
+		if m.o.Timeout != nil {
+			m.node.SetTimeout(m.o.Timeout())
+		}
 		drops := m.node.Drops(now)
 		claim, claims := m.node.Claims(now)
 		m.touch()
@@ -414,7 +418,9 @@ func (m *Member) run() {
 			next = m.quiet(now)
 		}
 		m.mu.Unlock()
+		due = now + next
 		t.Reset(next)
+		m.logStatus()
 		if behind {
 			m.once("catching up", m.catchUp)
 		}
@@ -450,23 +456,6 @@ func (m *Member) quiet(now time.Duration) time.Duration {
 	return min(quiet, most) + time.Millisecond // quiet may be Forever
 }
 
-// claim tells the leader of the consensus that this server could take over.
-func (m *Member) claim(c group.Claim) {
-	if m.consensus.files.refused.Load() { // it would not learn that it has been chosen
-		m.rest(tick)
-		return
-	}
-	place := m.o.Server.Place()
-	c.HasData, c.Offset, c.Priority = m.o.Server.HasData(), place.Offset, place.Priority
-	if _, err := m.toLeader(&request{Claim: &c}); err != nil {
-		m.log.Debug("This server could take over, but nobody decides", "error", err)
-		m.rest(electionTick)
-		wake(m.due)
-		return
-	}
-	m.rest(tick)
-}
-
 // propose asks for a change in the background, once at a time.
 func (m *Member) propose(c *group.Change) {
 	if c == nil {
@@ -483,14 +472,14 @@ func (m *Member) propose(c *group.Change) {
 	})
 }
 
-// once does something in the background, unless it is being done already.
-func (m *Member) once(name string, f func()) {
+// once runs f in the background, unless that is running already. It reports whether it has started f.
+func (m *Member) once(name string, f func()) bool {
 	m.mu.Lock()
 	busy := m.busy[name]
 	m.busy[name] = true
 	m.mu.Unlock()
 	if busy {
-		return
+		return false
 	}
 	m.start(name, func() {
 		defer func() {
@@ -500,6 +489,7 @@ func (m *Member) once(name string, f func()) {
 		}()
 		f()
 	})
+	return true
 }
 
 // TellAgain has Options.Changed be called again, with the same state if there is no other.
@@ -516,72 +506,4 @@ func (m *Member) rest(d time.Duration) {
 	case <-time.After(d):
 	case <-m.quit:
 	}
-}
-
-// roles has the server do what the group has decided, one thing after the other.
-func (m *Member) roles() {
-	var seen Agreement
-	role := ""
-	for {
-		select {
-		case <-m.quit:
-			return
-		case <-m.turn:
-		}
-		m.mu.Lock()
-		index := m.index.Load()
-		a, s, leads, joined, again := m.agreed, m.node.State(), m.node.Leads(), m.node.Joined(), m.again
-		m.again = false
-		m.mu.Unlock()
-		if a == seen && !again {
-			m.obeys(index)
-			continue
-		}
-		if m.o.Changed != nil {
-			m.o.Changed(a)
-		}
-		if m.o.Server != nil && joined {
-			next := role
-			p := s.Find(s.Primary)
-			if leads {
-				next = "primary"
-			} else if p != nil && p.ID != m.id {
-				next = p.Address()
-			}
-			if next != role {
-				role = next
-				m.take(p, leads)
-			}
-		}
-		seen = a
-		m.obeys(index)
-	}
-}
-
-// obeys takes note of how far the server is, for those that wait for it.
-func (m *Member) obeys(index uint64) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.obeyed.Swap(index) != index {
-		close(m.next)
-		m.next = make(chan struct{})
-	}
-}
-
-// joined tells whether the others know of this process.
-func (m *Member) joined() bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.node.Joined()
-}
-
-// take is one change of the server's role.
-func (m *Member) take(p *group.Member, leads bool) {
-	if leads {
-		m.log.Info("This server is the primary of its group", "group", m.o.Group)
-		m.o.Server.Lead()
-		return
-	}
-	m.log.Info("This server follows the primary of its group", "group", m.o.Group, "primary", p.Address())
-	m.o.Server.Follow(p.Host, p.Port)
 }

@@ -3,41 +3,67 @@
 package member
 
 import (
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/group"
 )
 
 // Membership has neither as long as it is the zero value. Its methods may be called from any goroutine.
 type Membership struct {
-	// Until when writes may be taken, on a clock that never jumps and by the time of day: the former may stand still while the machine is suspended.
+	// The end of the lease, on the monotonic clock and on the wall clock: the former may stop while the host is suspended.
 	lease, day atomic.Int64
+	fresh      atomic.Int64                         // the end of the short lease, on the monotonic clock
 	renewal    atomic.Pointer[func() time.Duration] // see RenewBy
+	system     atomic.Pointer[engine.System]        // nil: the real host
 
-	mu     sync.Mutex // guards member
-	member *Member
+	mu       sync.Mutex // guards what follows
+	member   *Member
+	changing chan struct{} // closed when the member has been replaced; nil: it is not being replaced
+	closed   bool          // Leave was called
+	absent   Status        // why there is no member
 }
 
 // began is what the clock of leases counts from.
 var began = time.Now()
 
-// Grant sets until when the lease lasts; a zero time ends it. Whoever reads half of a change sees a shorter lease.
-func (s *Membership) Grant(until time.Time) {
-	if until.IsZero() {
-		s.lease.Store(0)
-		return
+// Wall converts a time of the monotonic clock to the host's wall clock as that is set now. The wall reading in t itself
+// is stale after a step of the clock.
+func (s *Membership) Wall(t time.Time) time.Time {
+	if system := s.system.Load(); system != nil {
+		return (*system).Now().Add(time.Until(t))
 	}
-	s.day.Store(until.UnixNano())
-	s.lease.Store(int64(until.Sub(began)))
+	return time.Now().Add(time.Until(t))
 }
 
-// Leased tells whether it lasts.
+// Grant sets the end of the lease; a zero time ends it. A reader that sees half of a change sees a shorter lease.
+func (s *Membership) Grant(until time.Time) {
+	if until.IsZero() {
+		s.day.Store(0)
+		s.lease.Store(math.MinInt64)
+		return
+	}
+	s.day.Store(s.Wall(until).UnixNano())
+	s.lease.Store(int64(Clock(until)))
+}
+
+// Leased reports whether the lease lasts.
 func (s *Membership) Leased() bool {
+	if system := s.system.Load(); system != nil {
+		return s.LeasedAt(Clock(time.Now()), (*system).Now().UnixNano()) || s.renewed()
+	}
 	now := time.Now()
 	return s.LeasedAt(Clock(now), now.UnixNano()) || s.renewed()
 }
+
+// confirm sets the end of the short lease. The member calls it before Server.Lease.
+func (s *Membership) confirm(until time.Time) { s.fresh.Store(int64(Clock(until))) }
+
+// Fresh reports whether the short lease lasts. Under synchronous replication replies wait while it does not.
+func (s *Membership) Fresh() bool { return int64(Clock(time.Now())) < s.fresh.Load() }
 
 // RenewBy has Leased ask for how long the lease lasts whenever it is over by what it knows; nil: nobody is asked.
 func (s *Membership) RenewBy(ask func() time.Duration) {
@@ -69,6 +95,21 @@ func (s *Membership) LeasedAt(now time.Duration, day int64) bool {
 
 // Clock is a time on the clock of leases.
 func Clock(t time.Time) time.Duration { return t.Sub(began) }
+
+// Open opens a member and enters it.
+func (s *Membership) Open(o Options) error {
+	if _, real := o.System.(engine.OS); o.System != nil && !real { // Leased then reads the clocks only once
+		s.system.Store(&o.System)
+	}
+	o.superseded = func(generation, control string) {
+		engine.Go("rejoining the group", o.Log, func() { s.rejoin(generation, control) })
+	}
+	m, err := Open(o)
+	if err == nil {
+		s.Enter(m)
+	}
+	return err
+}
 
 // Enter takes note of the member.
 func (s *Membership) Enter(m *Member) {
@@ -113,6 +154,13 @@ func (s *Membership) Take() *Member {
 
 // Leave ends the membership with the process, or before.
 func (s *Membership) Leave() {
+	s.mu.Lock()
+	s.closed = true
+	changing := s.changing
+	s.mu.Unlock()
+	if changing != nil {
+		<-changing
+	}
 	if m := s.Take(); m != nil {
 		m.Close()
 	}

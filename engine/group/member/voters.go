@@ -188,11 +188,8 @@ func (c *consensus) answers(members []group.Member, servers []raft.Server) func(
 		reply := make(chan bool, 1)
 		replies[o.ID] = reply
 		c.m.start("search for voters", func() {
-			conn, _ := c.m.reach(&o)
-			if conn != nil {
-				_ = conn.Close()
-			}
-			reply <- conn != nil
+			responds, _ := c.m.probe(&o)
+			reply <- responds
 		})
 	}
 	return func(id string) bool {

@@ -1,0 +1,209 @@
+// What operators can order: a takeover when the group cannot recover on its own, and leaving the group.
+//
+// A takeover without a quorum starts a new generation of the Raft log, with one voter. Members of different generations
+// refuse each other, and the one with the earlier generation discards its log and joins the later one. Clusters name
+// their logs instead: see Options.Within.
+
+package member
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+)
+
+const (
+	keyGeneration = "generation"
+
+	// forcePatience is how long a takeover may take once there is a Raft leader.
+	forcePatience = 10 * time.Second
+)
+
+var (
+	errGeneration = errors.New("the group has been recovered without one of these two members")
+	errNoMember   = errors.New("this server is not a member of its group at the moment")
+	errAlive      = errors.New("the group has a working primary; a planned failover changes it without losing writes")
+	errLastCopy   = errors.New("no in-sync replica can take over, so this primary's data would leave the group with it")
+)
+
+// generation returns the stored generation, after replacing it by next unless that is empty.
+func (f *files) generation(next string) (string, error) {
+	if next != "" {
+		return next, f.Store.Set([]byte(keyGeneration), []byte(next))
+	}
+	stored, _ := f.Get([]byte(keyGeneration)) // the first generation has no entry
+	return string(stored), nil
+}
+
+// nextGeneration sorts after g. Its random part orders two takeovers that did not know of each other.
+func nextGeneration(g string) string {
+	count, _, _ := strings.Cut(g, "-")
+	n, _ := strconv.Atoi(count)
+	return fmt.Sprintf("%08d-%s", n+1, rand.Text())
+}
+
+// meetGeneration is called with the generation of a peer. If that is later, this member accepts no more writes.
+func (m *Member) meetGeneration(generation, control string) {
+	if generation <= m.generation {
+		return
+	}
+	m.mu.Lock()
+	known := m.deserted
+	m.deserted = true
+	m.publish()
+	m.mu.Unlock()
+	if !known && m.o.superseded != nil {
+		m.o.superseded(generation, control)
+	}
+}
+
+// replace closes the member, and opens one with the options that change leaves, unless it returns false.
+func (s *Membership) replace(change func(old *Member, o *Options) (reopen bool, err error)) error {
+	s.mu.Lock()
+	m, done := s.member, make(chan struct{})
+	if m == nil || s.closed || s.changing != nil {
+		s.mu.Unlock()
+		return errNoMember
+	}
+	s.member, s.changing = nil, done
+	s.mu.Unlock()
+	m.Close()
+	o := m.o
+	o.ID, o.Former, o.Alone, o.generation = m.id, "", false, ""
+	if _, plain := o.Begin.(one); plain {
+		o.Begin = nil
+	}
+	reopen, err := change(m, &o)
+	if reopen && err == nil {
+		err = s.Open(o)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err != nil {
+		s.absent = Status{StatusFault, fmt.Sprintf("the Raft log cannot be opened again (%v); restart this server", err)}
+	} else if !reopen {
+		s.absent = Status{StatusLeft, "this server has left its group; restart it to join again"}
+	}
+	s.changing = nil
+	close(done)
+	return err
+}
+
+// rejoin discards the Raft log, and joins a later generation through one of its members.
+func (s *Membership) rejoin(generation, control string) {
+	m := s.Present()
+	for begin := time.Now(); m == nil && time.Since(begin) < patience; m = s.Present() { // it may still be opening
+		time.Sleep(fastTick)
+	}
+	if m == nil || m.generation >= generation {
+		return
+	}
+	m.log.Warn("The group has been recovered without this member, which joins it again", "through", control)
+	err := s.replace(func(old *Member, o *Options) (bool, error) {
+		o.generation, o.Join = generation, append([]string{control}, o.Join...)
+		return true, old.RemoveDir()
+	})
+	if err != nil {
+		m.log.Error("Cannot join the recovered group", "error", err)
+	}
+}
+
+// TakeOver makes this server the primary with the data that it has, when the group cannot choose one. If the quorum is
+// lost, this member first becomes the only voter; an arbiter does only that. Writes that this server lacks are lost, and
+// members that are cut off rather than gone keep a primary of their own until they are reachable again.
+func (s *Membership) TakeOver() error {
+	m := s.Present()
+	if m == nil {
+		return errNoMember
+	}
+	for begin := time.Now(); !m.InTouch() && time.Since(begin) < settle && !m.closing(); {
+		m.rest(electionTick) // the voters may only be electing a leader
+	}
+	if !m.InTouch() {
+		switch {
+		case len(m.Others()) == 0:
+			return errNoMember
+		case m.MostAnswer() && m.joined() && !m.consensus.files.refused.Load():
+			return errors.New("most voters respond, and should elect a Raft leader soon")
+		}
+		m.log.Warn("Taking over without a quorum. Writes that only the missing members have are lost")
+		if err := s.replace(func(old *Member, o *Options) (bool, error) {
+			o.Alone, o.generation = true, nextGeneration(old.generation)
+			return true, nil
+		}); err != nil {
+			return err
+		}
+		if m = s.Present(); m == nil {
+			return errNoMember
+		}
+	}
+	return m.Force()
+}
+
+// Force has this replica promoted although other servers may have more data, and waits for that. The Raft leader still
+// refuses while the primary responds to it or may hold a lease.
+func (m *Member) Force() error {
+	if s := m.State(); s.Primary != "" && s.Primary != m.id && m.o.Server != nil {
+		if r, err := m.askServer(s.Find(s.Primary), &request{Report: true}); err == nil && r.Acknowledged {
+			return errAlive
+		}
+		m.log.Warn("Forcing this replica's promotion. Writes that it lacks are lost")
+	}
+	for until := time.Now().Add(forcePatience); time.Now().Before(until) && !m.closing(); m.rest(electionTick) {
+		m.mu.Lock()
+		done := m.node.Leads() || m.o.Server == nil && m.node.Joined()
+		if !done {
+			m.forced = until
+			m.node.Force(m.clock())
+		}
+		m.mu.Unlock()
+		if done {
+			return nil
+		}
+		wake(m.due)
+	}
+	return fmt.Errorf("this server was not promoted (%v)", m.Status())
+}
+
+// Depart removes this member from its group and its voters until the server is restarted. A primary hands over first.
+func (s *Membership) Depart() error {
+	m := s.Present()
+	if m == nil {
+		return errNoMember
+	}
+	if m.State().Primary == m.id {
+		if !m.AwaitSuccessor(forcePatience) {
+			return errLastCopy
+		}
+		if err := m.o.Server.HandOver(""); err != nil {
+			return err
+		}
+	}
+	m.Stopping(true) // it must not be promoted again meanwhile
+	forget := func() (err error) {
+		for begin := time.Now(); time.Since(begin) < forcePatience && !m.closing(); m.rest(electionTick) {
+			switch s := m.State(); {
+			case s.Find(m.id) == nil:
+				return nil
+			case s.Former() == m.id:
+				return errLastCopy
+			}
+			if err = m.Forget(m.id); err == nil || !Undecided(err) {
+				return err
+			}
+		}
+		return err
+	}
+	if err := m.Leave(forget, settle); err != nil {
+		m.Stopping(false)
+		m.mu.Lock()
+		m.leaving = false
+		m.mu.Unlock()
+		return err
+	}
+	m.log.Warn("This member has left its group")
+	return s.replace(func(*Member, *Options) (bool, error) { return false, nil })
+}

@@ -1,0 +1,73 @@
+// Roles: the server becomes the primary or a replica, as the group has decided.
+
+package member
+
+import "github.com/cachesrv/cachesrv/engine/group"
+
+// roles has the server do what the group has decided, one thing after the other.
+func (m *Member) roles() {
+	var seen Agreement
+	role := ""
+	for {
+		select {
+		case <-m.quit:
+			return
+		case <-m.turn:
+		}
+		m.mu.Lock()
+		index := m.index.Load()
+		a, s, leads, joined, again := m.agreed, m.node.State(), m.node.Leads(), m.node.Joined(), m.again
+		m.again = false
+		m.mu.Unlock()
+		if a == seen && !again {
+			m.obeys(index)
+			continue
+		}
+		if m.o.Changed != nil {
+			m.o.Changed(a)
+		}
+		if m.o.Server != nil && joined {
+			next := role
+			p := s.Find(s.Primary)
+			if leads {
+				next = "primary"
+			} else if p != nil && p.ID != m.id {
+				next = p.Address()
+			}
+			if next != role {
+				role = next
+				m.take(p, leads)
+			}
+		}
+		seen = a
+		m.obeys(index)
+	}
+}
+
+// obeys takes note of how far the server is, for those that wait for it.
+func (m *Member) obeys(index uint64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.obeyed.Swap(index) != index {
+		close(m.next)
+		m.next = make(chan struct{})
+	}
+}
+
+// joined tells whether the others know of this process.
+func (m *Member) joined() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.node.Joined()
+}
+
+// take is one change of the server's role.
+func (m *Member) take(p *group.Member, leads bool) {
+	if leads {
+		m.log.Info("This server is the primary of its group", "group", m.o.Group)
+		m.o.Server.Lead()
+		return
+	}
+	m.log.Info("This server follows the primary of its group", "group", m.o.Group, "primary", p.Address())
+	m.o.Server.Follow(p.Host, p.Port)
+}

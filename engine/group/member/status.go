@@ -1,0 +1,146 @@
+// Status: whether a member does its part, and if not, why not and what helps.
+
+package member
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// Status is shown in INFO and stats, fails the readiness probe unless it is OK, and is logged when it persists.
+type Status struct {
+	Code   string // one word for programs
+	Reason string // one line for operators; empty if Code is StatusOK
+}
+
+// The codes of a Status. docs/failover.md lists them, each with the command that recovers from it.
+const (
+	StatusOK          = "ok"
+	StatusJoining     = "joining"
+	StatusWrongSecret = "wrong-secret"
+	StatusNoQuorum    = "no-quorum"
+	StatusNoPrimary   = "no-primary"
+	StatusNoLease     = "no-lease"
+	StatusSyncing     = "syncing"
+	StatusFault       = "fault"
+	StatusStopping    = "stopping"
+	StatusLeft        = "left"
+)
+
+// String is the code and the reason in one line.
+func (s Status) String() string {
+	if s.Reason == "" {
+		return s.Code
+	}
+	return s.Code + ": " + s.Reason
+}
+
+// health is what a Status is made from, besides the state. The member's mu guards it.
+type health struct {
+	join    error  // of the last attempt to join
+	blocked string // the Raft leader's response to the last claim
+
+	last   Status    // at the last look
+	since  time.Time // when its code appeared
+	logged Status
+}
+
+// settle is how long a status must last to be logged, and a Raft leader be missing for the quorum to count as lost.
+// Starts, elections and failovers take less.
+const settle = 4 * time.Second
+
+// quorumLost reports whether this member has been without a Raft leader for some time. mu must not be held.
+func (m *Member) quorumLost(patience time.Duration) bool {
+	return !m.InTouch() && time.Since(m.Touched()) > patience && m.clock() > patience
+}
+
+// Status returns the member's.
+func (m *Member) Status() Status {
+	s := m.status()
+	s.Reason = strings.Join(strings.Fields(s.Reason), " ") // errors quoted in it may have several lines
+	return s
+}
+
+func (m *Member) status() Status {
+	fault := ""
+	if m.o.Server != nil {
+		fault = m.place().Fault
+	}
+	noQuorum := Status{StatusNoQuorum, "no Raft leader can be reached: start the missing members, or take over if they are lost for good"}
+	quorumLost := m.quorumLost(settle)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	s, now := m.node.State(), m.clock()
+	switch {
+	case m.stopping.Load():
+		return Status{StatusStopping, "the server is stopping"}
+	case !m.node.Joined() && IsAuthError(m.health.join):
+		return Status{StatusWrongSecret, fmt.Sprintf("the other members do not accept this one's secret or certificate (%v)", m.health.join)}
+	case !m.node.Joined() && m.health.join != nil && Undecided(m.health.join) && quorumLost && len(m.Others()) > 0:
+		return noQuorum
+	case !m.node.Joined() && m.health.join != nil:
+		return Status{StatusJoining, fmt.Sprintf("this process has not joined its group (%v)", m.health.join)}
+	case !m.node.Joined():
+		return Status{StatusJoining, "this process has not joined its group yet"}
+	case m.node.Leads() && time.Now().Before(m.leaseEnd(m.node.Until())):
+		return Status{Code: StatusOK}
+	case fault != "":
+		return Status{StatusFault, fault}
+	case m.o.Server != nil && s.Find(m.id).InStep && !m.node.Orphaned(now):
+		return Status{Code: StatusOK}
+	case quorumLost:
+		return noQuorum
+	case m.o.Server == nil:
+		return Status{Code: StatusOK}
+	case m.node.Leads():
+		return Status{StatusNoLease, "this primary's lease has not been renewed by its replicas or by the Raft leader"}
+	case !m.node.Orphaned(now):
+		return Status{StatusSyncing, "this replica is not in sync with the primary yet"}
+	case m.node.Renounced() == 0:
+		return Status{StatusNoPrimary, "the primary does not respond, and this replica has no copy of its data that could be promoted"}
+	case m.health.blocked != "":
+		return Status{StatusNoPrimary, m.health.blocked}
+	}
+	return Status{StatusNoPrimary, "a failover is in progress"}
+}
+
+// logStatus logs a status once when it has lasted for a while, and its end.
+func (m *Member) logStatus() {
+	s := m.Status()
+	m.mu.Lock()
+	h := &m.health
+	if s.Code != h.last.Code {
+		h.since = time.Now()
+	}
+	h.last = s
+	// The errors of attempts to join vary, and say logs them.
+	repeated := s == h.logged || s.Code == h.logged.Code && s.Code != StatusNoPrimary
+	bad := s.Code != StatusOK && !repeated && time.Since(h.since) >= settle
+	recovered := s.Code == StatusOK && h.logged != Status{}
+	if bad {
+		h.logged = s
+	} else if recovered {
+		h.logged = Status{}
+	}
+	m.mu.Unlock()
+	if bad {
+		m.log.Warn("This member is not ready", "status", s.Code, "reason", s.Reason)
+	} else if recovered {
+		m.log.Info("This member is ready again")
+	}
+}
+
+// Status returns the member's, or why there is none.
+func (s *Membership) Status() Status {
+	s.mu.Lock()
+	m, absent := s.member, s.absent
+	s.mu.Unlock()
+	switch {
+	case m != nil:
+		return m.Status()
+	case absent.Code != "":
+		return absent
+	}
+	return Status{StatusJoining, "this process has not joined its group yet"}
+}
