@@ -6,7 +6,9 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine/changelog"
@@ -20,7 +22,9 @@ type pipeline struct {
 	link *clusterLink
 	db   int // of the last command
 	out  *bufio.Writer
-	busy chan struct{} // has an element for every unanswered command
+	busy chan string  // describes every unanswered command, oldest first
+	sent int64        // commands
+	done atomic.Int64 // of them, those that have succeeded
 
 	once   sync.Once
 	broken chan struct{} // closed when the first reply is an error
@@ -30,7 +34,7 @@ type pipeline struct {
 var errPipelineClosed = errors.New("the connection was closed")
 
 func newPipeline(l *clusterLink, run func(name string, f func())) *pipeline {
-	o := &pipeline{link: l, out: bufio.NewWriterSize(l.conn, 64<<10), busy: make(chan struct{}, mostUnderWay), broken: make(chan struct{})}
+	o := &pipeline{link: l, out: bufio.NewWriterSize(l.conn, 64<<10), busy: make(chan string, mostUnderWay), broken: make(chan struct{})}
 	l.patience = 0
 	_ = l.conn.SetDeadline(time.Time{})
 	run("replies of "+l.address, o.read)
@@ -40,17 +44,35 @@ func newPipeline(l *clusterLink, run func(name string, f func())) *pipeline {
 // read takes the replies until the connection ends.
 func (o *pipeline) read() {
 	for {
-		if _, err := readReply(o.link.in); err != nil {
+		reply, err := resp.ReadReply(o.link.in)
+		if err != nil {
 			o.fail(fmt.Errorf("%s: %w", o.link.address, err))
 			return
 		}
 		select {
-		case <-o.busy:
+		case what := <-o.busy:
+			if refusal := firstRefusal(reply); refusal != "" {
+				o.fail(fmt.Errorf("%s: %s: %s", o.link.address, what, strings.TrimPrefix(string(refusal), "ERR ")))
+				return
+			}
+			o.done.Add(1)
 		default:
 			o.fail(resp.ErrStrange)
 			return
 		}
 	}
+}
+
+// firstRefusal finds an error in a reply, also among the results of a transaction.
+func firstRefusal(reply any) resp.Refusal {
+	list, _ := reply.([]any)
+	for _, one := range list {
+		if refusal, is := one.(resp.Refusal); is {
+			return refusal
+		}
+	}
+	refusal, _ := reply.(resp.Refusal)
+	return refusal
 }
 
 func (o *pipeline) fail(err error) {
@@ -61,26 +83,27 @@ func (o *pipeline) fail(err error) {
 }
 
 // sendTo is send for a command that belongs to a database.
-func (o *pipeline) sendTo(db int, command []byte) error {
+func (o *pipeline) sendTo(db int, command []byte, what string) error {
 	if db != o.db {
 		o.db = db
-		if err := o.send(changelog.AppendSelect(nil, db)); err != nil {
+		if err := o.send(changelog.AppendSelect(nil, db), "SELECT"); err != nil {
 			return err
 		}
 	}
-	return o.send(command)
+	return o.send(command, what)
 }
 
 // send writes a command, which gets one reply.
-func (o *pipeline) send(command []byte) error {
+func (o *pipeline) send(command []byte, what string) error {
+	o.sent++
 	select {
-	case o.busy <- struct{}{}:
+	case o.busy <- what:
 	default:
 		if err := o.out.Flush(); err != nil {
 			return err
 		}
 		select {
-		case o.busy <- struct{}{}:
+		case o.busy <- what:
 		case <-o.broken:
 			return o.err
 		}
@@ -94,7 +117,7 @@ func (o *pipeline) settle() error {
 	if err := o.out.Flush(); err != nil {
 		return err
 	}
-	for len(o.busy) > 0 {
+	for o.done.Load() < o.sent {
 		select {
 		case <-o.broken:
 			return o.err

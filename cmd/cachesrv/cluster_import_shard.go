@@ -41,6 +41,16 @@ type importShard struct {
 type importedChange struct {
 	slot, db int
 	command  []byte
+	what     string // the command and its key, for errors
+}
+
+// describeChange names a command and its first key.
+func describeChange(words [][]byte) string {
+	key := min(1, len(words)-1)
+	if len(words) > 2 && (bytes.EqualFold(words[0], []byte("XGROUP")) || bytes.EqualFold(words[0], []byte("BITOP"))) {
+		key = 2
+	}
+	return fmt.Sprintf("%s of key %.200q", words[0], words[key])
 }
 
 func (s *importShard) run() error {
@@ -135,17 +145,17 @@ func (s *importShard) copy(link *psync.Conn) error {
 
 // restore sends a key.
 func (s *importShard) restore(rec *rdb.Record) error {
-	payload := rdb.AppendFoot(append([]byte{byte(rec.Kind)}, rec.Value...), 0)
+	payload := rdb.Payload(rec.Kind, rec.Value)
 	words := [][]byte{[]byte("RESTORE"), rec.Key, strconv.AppendInt(nil, rec.ExpireAt, 10), payload, []byte("REPLACE"), []byte("ABSTTL")}
 	s.keys.Add(1)
-	return s.send(importedChange{core.Slot(rec.Key), rec.DB, changelog.AppendCommand(nil, words)})
+	return s.send(importedChange{core.Slot(rec.Key), rec.DB, changelog.AppendCommand(nil, words), describeChange(words)})
 }
 
 // library gives the new nodes a library of functions.
 func (s *importShard) library(source string) error {
 	for _, n := range s.c.nodes {
 		if n.primary && len(n.slots) > 0 {
-			if err := s.send(importedChange{slot: n.slots[0], command: changelog.AppendText(nil, "FUNCTION", "LOAD", "REPLACE", source)}); err != nil {
+			if err := s.send(importedChange{slot: n.slots[0], command: changelog.AppendText(nil, "FUNCTION", "LOAD", "REPLACE", source), what: "FUNCTION LOAD"}); err != nil {
 				return err
 			}
 		}
@@ -165,7 +175,7 @@ func (s *importShard) send(c importedChange) error {
 		o = newPipeline(l, s.c.start)
 		s.to[address] = o
 	}
-	return o.sendTo(c.db, c.command)
+	return o.sendTo(c.db, c.command, c.what)
 }
 
 // settle waits until the new nodes have done everything.
@@ -243,10 +253,10 @@ func (s *importShard) command(raw []byte, words [][]byte) error {
 		return err
 	}
 	if s.multi {
-		s.group = append(s.group, importedChange{slot, s.db, bytes.Clone(raw)})
+		s.group = append(s.group, importedChange{slot, s.db, bytes.Clone(raw), describeChange(words)})
 		return nil
 	}
-	return s.send(importedChange{slot, s.db, raw})
+	return s.send(importedChange{slot, s.db, raw, describeChange(words)})
 }
 
 func (s *importShard) exec() error {
@@ -254,6 +264,7 @@ func (s *importShard) exec() error {
 	if len(list) > 1 && !slices.ContainsFunc(list, func(c importedChange) bool { return c.slot != list[0].slot }) {
 		first, last := list[0], list[len(list)-1]
 		first.command, last.command = changelog.AppendText(nil, "MULTI"), changelog.AppendText(nil, "EXEC")
+		last.what = "the transaction that ends with " + last.what
 		list = slices.Concat([]importedChange{first}, list, []importedChange{last})
 	}
 	for _, c := range list {

@@ -55,7 +55,14 @@ func cmdDUMP(c *client) error {
 
 // writePayload writes what RESTORE takes of an item into an empty writer.
 func (c *client) writePayload(w *rdb.Writer, it core.Item) {
-	w.Compress, w.Valkey = c.e.compress.Bool(), (it.Timed() || it.Type() == core.Stream) && c.e.settings.Int("rdb-version") == rdb.Valkey
+	c.writePayloadFor(w, it, (it.Timed() || it.Type() == core.Stream) && c.e.dumpsForValkey())
+}
+
+func (e *Engine) dumpsForValkey() bool { return e.settings.Int("rdb-version") == rdb.Valkey }
+
+// writePayloadFor is writePayload in the format of Valkey 9 or in that of Redis.
+func (c *client) writePayloadFor(w *rdb.Writer, it core.Item, valkey bool) {
+	w.Compress, w.Valkey = c.e.compress.Bool(), valkey
 	c.writeValue(w, it)
 	w.Foot()
 }
@@ -194,7 +201,7 @@ func restoreGrows(args [][]byte) int {
 	if len(args) < 4 || len(args[3]) == 0 {
 		return 0
 	}
-	return max(0, rdb.Unpacked(rdb.Kind(args[3][0]), args[3][1:])-len(args[3]))
+	return max(0, rdb.Unpacked(rdb.KindOf(args[3]), args[3][1:])-len(args[3]))
 }
 
 // storeString puts the string that d has under the first key. Where it is compressed it is unpacked into the store's memory.

@@ -3,7 +3,9 @@
 package redis
 
 import (
+	"fmt"
 	"math"
+	"strings"
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
@@ -131,22 +133,8 @@ func cmdMIGRATE(c *client) error {
 	if err != nil {
 		return err
 	}
-	w := writers.Get().(*rdb.Writer)
-	defer writers.Put(w)
-	for _, i := range there {
-		it, ttl := c.tx.Find(c.db, c.keys[i]), int64(0)
-		if at := it.ExpireAt(); at > 0 {
-			ttl = max(at-c.tx.Now(), 1)
-		}
-		w.Out = w.Out[:0]
-		c.writePayload(w, it)
-		m.restore(c.args[first+i], ttl, w.Out, o.replace)
-	}
-	if cap(w.Out) > keepReply {
-		w.Out = nil
-	}
-	taken, err := m.answers(len(there))
-	if len(taken) == len(there) {
+	taken, reusable, err := c.sendKeys(m, there, o.replace)
+	if reusable {
 		c.e.keepMigration(m)
 	} else {
 		m.close()
@@ -159,6 +147,66 @@ func cmdMIGRATE(c *client) error {
 	}
 	c.ok()
 	return nil
+}
+
+// sendKeys sends some of c.keys and reports which the target has taken, and whether it has answered every request.
+// Redis and Valkey cannot read each other's hashes with field TTLs, so one that is refused for its format is sent again
+// in the other format.
+func (c *client) sendKeys(m *migration, there []int, replace bool) (taken []bool, answered bool, err error) {
+	w := writers.Get().(*rdb.Writer)
+	defer func() {
+		if cap(w.Out) > keepReply {
+			w.Out = nil
+		}
+		writers.Put(w)
+	}()
+	send := func(i int, otherFormat bool) {
+		it, ttl := c.tx.Find(c.db, c.keys[i]), int64(0)
+		if at := it.ExpireAt(); at > 0 {
+			ttl = max(at-c.tx.Now(), 1)
+		}
+		if w.Out = w.Out[:0]; otherFormat {
+			c.writePayloadFor(w, it, !c.e.dumpsForValkey())
+		} else {
+			c.writePayload(w, it)
+		}
+		m.restore(c.keys[i].Name, ttl, w.Out, replace)
+	}
+	for _, i := range there {
+		send(i, false)
+	}
+	refusals, err := m.refusals(len(there))
+	if err == nil {
+		var again []int // by their place in there
+		for n, i := range there {
+			if refusesFormat(refusals[n]) && c.tx.Find(c.db, c.keys[i]).Timed() {
+				send(i, true)
+				again = append(again, n)
+			}
+		}
+		var second []string
+		second, err = m.refusals(len(again))
+		for k, refusal := range second {
+			refusals[again[k]] = refusal
+		}
+	}
+	answered = err == nil
+	for n, refusal := range refusals {
+		taken = append(taken, refusal == "")
+		if refusal == "" || err != nil {
+			continue
+		}
+		if refusesFormat(refusal) {
+			refusal += fmt.Sprintf(" (key %.200q)", c.keys[there[n]].Name)
+		}
+		err = targetError(refusal)
+	}
+	return taken, answered, err
+}
+
+// refusesFormat reports whether an error of RESTORE means that the target cannot read the payload.
+func refusesFormat(refusal string) bool {
+	return strings.HasPrefix(refusal, errPayload.Error()) || strings.HasPrefix(refusal, errBadData.Error())
 }
 
 // dropMigrated deletes the keys that the other server has taken.

@@ -4,6 +4,7 @@ package redis
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"net"
 	"slices"
@@ -68,7 +69,10 @@ func (m *migration) enter(db int64) error {
 		n++
 	}
 	m.begin([]byte("SELECT"), strconv.AppendInt(nil, db, 10))
-	_, err := m.answers(n)
+	list, err := m.refusals(n)
+	if first := cmp.Or(list...); err == nil && first != "" {
+		return targetError(first)
+	}
 	return err
 }
 
@@ -84,23 +88,28 @@ func (m *migration) restore(name []byte, ttl int64, payload []byte, replace bool
 	}
 }
 
-// answers sends what was begun, reads so many replies, and tells which are no errors. The error is the first thing that went wrong, as the client is told it.
-func (m *migration) answers(n int) (good []bool, err error) {
+// refusals sends what was begun and reads so many replies: the text of each error, "" for each success. After an I/O
+// error it returns those that came before it.
+func (m *migration) refusals(n int) (list []string, err error) {
 	if m.to.Flush() != nil {
 		return nil, errMigrateWrite
 	}
 	for range n {
-		line, e := m.answer()
-		if e != nil {
-			return good, errMigrateRead
+		line, err := m.answer()
+		if err != nil {
+			return list, errMigrateRead
 		}
-		refused := line[0] == '-'
-		if refused && err == nil {
-			err = replyError("ERR Target instance replied with error: " + line[1:])
+		refusal := ""
+		if line[0] == '-' {
+			refusal = cmp.Or(line[1:], "ERR")
 		}
-		good = append(good, !refused)
+		list = append(list, refusal)
 	}
-	return good, err
+	return list, nil
+}
+
+func targetError(refusal string) error {
+	return replyError("ERR Target instance replied with error: " + refusal)
 }
 
 // answer reads one reply, which is a line of a bounded length.

@@ -29,6 +29,25 @@ func AppendFoot(b []byte, start int) []byte {
 	return FootOf(b, Kind(b[start]), pack.CRC64(0, b[start:]))
 }
 
+// Payload frames a value from a file for RESTORE.
+func Payload(kind Kind, value []byte) []byte {
+	number := kind
+	if kind == KindHashValkey {
+		number = valkeyHashTimed
+	}
+	b := append(make([]byte, 0, 1+len(value)+FootBytes), byte(number))
+	b = append(b, value...)
+	return FootOf(b, kind, pack.CRC64(0, b))
+}
+
+// KindOf is the kind that a payload claims to have, without checking it; 255 if it is too short to have one.
+func KindOf(payload []byte) Kind {
+	if len(payload) <= FootBytes {
+		return 255
+	}
+	return kindIn(VersionOf(payload), payload[0])
+}
+
 // Foot ends the payload that Out is.
 func (w *Writer) Foot() {
 	kind := Kind(w.Out[0])
