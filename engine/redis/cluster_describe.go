@@ -55,7 +55,7 @@ func (c *client) nodeLine(b *strings.Builder, r *routes, sh *cluster.Shard, m *g
 			b.WriteString(" " + list.String())
 		}
 	}
-	if m.ID == r.self && r.leads {
+	if m.ID == r.self {
 		for _, o := range r.openings() {
 			arrow, peer := "->-", r.state.Shard(o.Peer)
 			if o.Import {

@@ -14,6 +14,8 @@ import (
 // SETSLOT MIGRATING and IMPORTING mean nothing to a slot's keys until one of them leaves, or may have been created at the other end. From then on a node that
 // starts again, and a replica that takes over, has to know. So only this node knows of a mark at first, and all agree on it when a request needs it: MIGRATE, one for a
 // key that is not here, or one that comes with ASKING. That request waits for as long. An empty slot moves without.
+//
+// A primary with replicas makes no marks: they are to show the open slot when SETSLOT returns, so it is agreed on at once.
 
 // mark puts a node's marks into new routes, but for those that have come to nothing: the cluster has agreed on the same, or the slot is on the other side already.
 func (r *routes) mark(marks []cluster.Opening) {
@@ -30,6 +32,9 @@ func (r *routes) mark(marks []cluster.Opening) {
 	}
 	r.plain.Leave(&r.marked)
 }
+
+// hasReplicas reports whether this node's shard has other members.
+func (r *routes) hasReplicas() bool { return r.shard != nil && len(r.shard.Group.Members) > 1 }
 
 // openings are those of this node's shard, by slot.
 func (r *routes) openings() (all []cluster.Opening) {
@@ -76,11 +81,11 @@ func (c *client) open(action group.Action, peer string, slot int) error {
 			if err := c.e.moves.vacate(slot); err != nil {
 				return err
 			}
-			return n.propose(change, false)
+			return n.propose(change, r.hasReplicas())
 		})
 	}
-	if r.shard == nil || r.opened(slot, o.Import) != nil || o.Import && c.e.store.InSlot(slot) > 0 { // keys that are here already must not be taken for leftovers
-		return c.alter(func() error { return n.propose(change, false) })
+	if r.shard == nil || r.hasReplicas() || r.opened(slot, o.Import) != nil || o.Import && c.e.store.InSlot(slot) > 0 { // keys that are here already must not be taken for leftovers
+		return c.alter(func() error { return n.propose(change, r.hasReplicas()) })
 	}
 	if _, err := r.state.Apply(change); err != nil {
 		return replyError("ERR " + err.Error())

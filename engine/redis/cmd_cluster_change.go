@@ -7,6 +7,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/cluster"
@@ -161,22 +162,51 @@ func cmdCLUSTERFLUSHSLOTS(c *client) error {
 	return c.change(cluster.DelSlots, "", cluster.RangesOf(&r.shard.Slots), true)
 }
 
-// setslotWords are the words of a request without TIMEOUT: that is for how long valkey waits until replicas know, and here all nodes do when it replies.
-func (c *client) setslotWords() ([][]byte, error) {
+// setslotWords are the words of a request without TIMEOUT. ms is the timeout, 0 for no limit, -1 if none is given.
+func (c *client) setslotWords() (words [][]byte, ms int64, err error) {
 	n := len(c.args) - 2
 	if n >= 3 && equalFold(c.args[n+1], "timeout") {
-		return nil, errNoTimeout
+		return nil, 0, errNoTimeout
 	}
 	if n < 4 || !equalFold(c.args[n], "timeout") {
-		return c.args, nil
+		return c.args, -1, nil
 	}
-	_, err := c.blockTime(c.args[n+1])
-	return c.args[:n], err
+	ms, err = c.blockTime(c.args[n+1])
+	return c.args[:n], ms, err
+}
+
+// awaitReplicas waits, outside of the store, until every connected replica has acknowledged all changes so far. As in
+// Valkey, SETSLOT changes nothing if that takes longer than its TIMEOUT.
+func (c *client) awaitReplicas(ms int64) (err error) {
+	e := c.e
+	if ms < 0 || c.denyBlocking || len(e.replicas.online()) == 0 {
+		return nil
+	}
+	wait := func() {
+		began, pos := time.Now(), e.changelog.End()
+		e.replicas.ask(pos)
+		behind := func(l *replicaLink) bool { return l.wish.port != 0 && l.has() <= pos } // the question lies after pos
+		for ; slices.ContainsFunc(e.replicas.online(), behind); time.Sleep(time.Millisecond) {
+			if ms > 0 && time.Since(began).Milliseconds() >= ms || c.conn.Killed() || e.data.Closing() {
+				err = errFewReplicas
+				return
+			}
+		}
+	}
+	if !c.entered {
+		wait()
+	} else if !c.tx.Outside(wait) {
+		return errClusterTx
+	}
+	return err
 }
 
 // CLUSTER SETSLOT slot <MIGRATING node-id | IMPORTING node-id | NODE node-id | STABLE> [TIMEOUT ms]
 func cmdCLUSTERSETSLOT(c *client) error {
-	words, err := c.setslotWords()
+	words, ms, err := c.setslotWords()
+	if err == nil {
+		err = c.awaitReplicas(ms)
+	}
 	if err != nil {
 		return err
 	}
@@ -199,7 +229,7 @@ func cmdCLUSTERSETSLOT(c *client) error {
 			c.ok()
 			return nil
 		}
-		return c.change(cluster.Stable, "", slots, false)
+		return c.change(cluster.Stable, "", slots, r.hasReplicas())
 	}
 	if len(words) != 5 {
 		return errSetslot
