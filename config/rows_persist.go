@@ -21,7 +21,7 @@ func persistRows() []Row {
 		works("save", savePoints(), "3600 1 300 100 60 10000", "When a snapshot is written: pairs of seconds and changes, as `900 1` for 900 seconds if at least one key has changed; empty: never."),
 		works("dbfilename", Text("file name", dbFileName), "dump.rdb", "Name of the snapshot, in dir.").guarded(),
 		works("rdbchecksum", Bool(), "yes", "Write a checksum at the end of snapshots, and check it when one is loaded.").fixed(),
-		works("rdb-version", rdbVersion{}, "10", "Format version of snapshots: redis-server 7.0 reads 10, 7.2 up to 11, 7.4 up to 12; valkey-server reads up to 11, and from 9.0 on also 80. A snapshot with hash fields that expire has 12 or 80. With 80, `DUMP` and `MIGRATE` write such hashes for Valkey too."),
+		works("rdb-version", rdbVersion{}, "10", "Format version of snapshots: redis-server 7.0 reads 10, 7.2 up to 11, 7.4 up to 12; valkey-server reads up to 11, and from 9.0 on also 80. A snapshot with hash fields that expire has 12 or 80. With 80, `DUMP` writes such hashes for Valkey too. `MIGRATE` and replicas negotiate the format, except that a Redis 7.4 replica needs 12."),
 		works("rdb-save-incremental-fsync", Bool(), "yes", "Have a snapshot written to the disk while it is made, so that the disk is never far behind."),
 		works("rdb-key-save-delay", Int(math.MinInt32, i32), "0", "Slow snapshots down by so many microseconds a key, or below zero by one for so many keys: for tests."),
 		works("key-load-delay", Int(math.MinInt32, i32), "0", "Slow loading down by so many microseconds a key, or below zero by one for so many keys: for tests."),
@@ -66,6 +66,7 @@ func persistRows() []Row {
 		works("repl-diskless-sync-delay", Int(0, i32), "5", "Seconds for which a full copy waits for more replicas, so that one copy serves all."),
 		works("repl-diskless-sync-max-replicas", Int(0, i32), "0", "Start the copy at once when this many replicas wait for it; 0: always wait."),
 		moot("repl-diskless-load", Enum("disabled", "on-empty-db", "swapdb"), "disabled", "How a replica loads a full copy; here always as it comes, beside the old data, which it replaces in one step."),
+		moot("dual-channel-replication-enabled", Bool(), "no", "Send changes over a second connection during a full sync; here the primary keeps them, on disk if needed."),
 		works("min-replicas-to-write", Int(0, i32), "0", "Refuse writes while fewer replicas than this keep up; 0: never.").with("min-slaves-to-write"),
 		works("min-replicas-max-lag", Int(0, i32), "10", "A replica keeps up if its last acknowledgement is at most this many seconds old.").with("min-slaves-max-lag"),
 	}

@@ -35,10 +35,11 @@ const (
 	ours   = "ours"
 	theirs = "the original"
 	valkey = "valkey"
+	redis8 = "Redis 8"
 )
 
 // programs are those that are not ours.
-var programs = map[string]string{theirs: "redis-server", valkey: "valkey-server"}
+var programs = map[string]string{theirs: "redis-server", valkey: "valkey-server", redis8: "/opt/redis8/bin/redis-server"}
 
 // newNode starts a server that follows another one, or nobody (nil).
 func newNode(t *testing.T, kind string, primary *node, settings ...string) *node {

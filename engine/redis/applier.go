@@ -205,6 +205,13 @@ func (a *Applier) Forget() {
 func (a *Applier) one(r *replay.Command) error {
 	c, t := a.c, a.c.e.table
 	cmd, err := t.recorded(r.Words)
+	if err != nil && a.Strict && aboutSlots(r.Words) {
+		if a.group == nil {
+			a.idle(r)
+			a.Applied = r.To
+		}
+		return nil
+	}
 	if err != nil {
 		if a.Unknown == nil {
 			return &replay.Error{At: r.From, Why: err}
@@ -255,6 +262,11 @@ func (a *Applier) one(r *replay.Command) error {
 		a.Applied = r.To
 	}
 	return err
+}
+
+// aboutSlots recognizes what the primary of a Valkey cluster tells its replicas about slots. It changes no data.
+func aboutSlots(words [][]byte) bool {
+	return len(words) > 1 && equalFold(words[0], "cluster") && equalFold(words[1], "setslot")
 }
 
 func (a *Applier) idle(r *replay.Command) {

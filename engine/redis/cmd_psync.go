@@ -58,6 +58,7 @@ func (c *client) giveData(from streamWish) error {
 		return c.sendSnapshot()
 	}
 	l := newReplicaLink(c)
+	l.negotiate()
 	c.link, c.replyOff = l, true // whatever it says now, the stream is all that it gets
 	c.setBit(bitReplica, true)
 	c.conn.SetClass(engine.Replica)
@@ -124,7 +125,7 @@ func (r *replicas) admit(l *replicaLink, from streamWish) error {
 		return errClosing
 	}
 	history := e.changelog.History()
-	if from.next > 0 && known && history.Has(from.id, uint64(from.next-1)) && l.follow(uint64(from.next-1)) == nil {
+	if from.next > 0 && known && !l.note.cut && history.Has(from.id, uint64(from.next-1)) && l.follow(uint64(from.next-1)) == nil {
 		l.phase.Store(phaseOnline) // or it would be taken for one that waits for a full sync
 		if !r.add(l) {
 			return errGoneClient

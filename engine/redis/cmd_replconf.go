@@ -20,6 +20,9 @@ type replicaWish struct {
 	timed  bool // it takes hashes with fields that expire
 	valkey bool // as Valkey 9 writes them
 
+	versioned bool // it has announced a version, as Valkey does from 8.0 on
+	redis8    bool // it has announced a capability that came with Redis 8.0
+
 	restore bool // it is this server's own primary, which has lost its data
 
 	only                bool // it wants the data, and no changes
@@ -49,11 +52,12 @@ func cmdREPLCONF(c *client) error {
 			c.wish.mark = c.wish.mark || equalFold(v, "eof")
 			c.wish.psync2 = c.wish.psync2 || equalFold(v, "psync2")
 			c.wish.timed = c.wish.timed || equalFold(v, "rdb12")
+			c.wish.redis8 = c.wish.redis8 || equalFold(v, "rdb-channel-repl")
 			c.wish.restore = c.wish.restore || equalFold(v, "restore")
 		case equalFold(name, "version"): // only Valkey has come as far as 9; this server says so too, and what it can besides
 			major, _, _ := strings.Cut(string(v), ".")
 			n, _ := strconv.Atoi(major)
-			c.wish.valkey = n >= 9 && !c.wish.timed
+			c.wish.valkey, c.wish.versioned = n >= 9 && !c.wish.timed, true
 		case equalFold(name, "ack"):
 			return c.acknowledge(args)
 		case equalFold(name, "getack"):

@@ -33,6 +33,7 @@ var replicationRows = []infoRow{
 	stat.Gauge("master_sync_in_progress", "1 while all data comes from the primary.", "", asReplica(func(f *primaryFigures) any { return flagOf(f.copying) })),
 	stat.Text("slave_read_repl_offset", asReplica(func(f *primaryFigures) any { return f.read })),
 	stat.Gauge("slave_repl_offset", "How much of the primary's stream is in the data.", "", asReplica(func(f *primaryFigures) any { return f.applied })),
+	stat.Gauge("slave_repl_lag_seconds", "Age of the oldest change that has been received and not applied; while the link is down, the time since it went down.", "", asReplica(func(f *primaryFigures) any { return lagSeconds(f.lag) })),
 	stat.Text("master_sync_total_bytes", whileCopying(func(f *primaryFigures) any { return f.total })),
 	stat.Text("master_sync_read_bytes", whileCopying(func(f *primaryFigures) any { return f.done })),
 	stat.Text("master_sync_left_bytes", whileCopying(func(f *primaryFigures) any { return f.total - f.done })),
@@ -63,7 +64,7 @@ var replicationRows = []infoRow{
 	stat.Text("slave", func(r *reading) any {
 		lines := []string{}
 		for _, f := range r.replicas() {
-			lines = append(lines, fmt.Sprintf("ip=%s,port=%d,state=%s,offset=%d,lag=%d", f.ip, f.port, f.state, f.offset, f.lag))
+			lines = append(lines, fmt.Sprintf("ip=%s,port=%d,state=%s,offset=%d,lag=%d,lag_ms=%d", f.ip, f.port, f.state, f.offset, f.lag, f.behind.Milliseconds()))
 		}
 		return lines
 	}),
@@ -108,6 +109,7 @@ type primaryFigures struct {
 	discarded     uint64
 	received      int64 // bytes by the present link
 
+	lag      time.Duration
 	fault    string // see follower.fault
 	priority int64  // replica-priority, or 0 during a fault
 }
@@ -128,6 +130,10 @@ func whileCopying(read func(f *primaryFigures) any) func(*reading) any {
 		}
 		return nil
 	})
+}
+
+func lagSeconds(lag time.Duration) stat.Shown {
+	return stat.Shown{Text: strconv.FormatFloat(lag.Seconds(), 'f', 3, 64), Value: lag.Seconds()}
 }
 
 // unlessEmpty leaves a field out of INFO while it has nothing to show.
@@ -164,6 +170,11 @@ func (f *follower) figures() *primaryFigures {
 		p.total, p.done = l.total.Load(), conn.Received()-l.from.Load()
 	}
 	p.down = max(time.Now().Unix()-time.Unix(0, l.since.Load()).Unix(), 0)
+	if !p.up {
+		p.lag = max(time.Since(time.Unix(0, l.since.Load())), 0)
+	} else if p.read > p.applied {
+		p.lag = max(time.Since(conn.Heard()), 0)
+	}
 	if p.fault = f.fault(); p.fault == "" {
 		p.priority = f.e.settings.Int("replica-priority")
 	}
@@ -176,7 +187,8 @@ type replicaFigures struct {
 	port   int
 	state  string
 	offset uint64
-	lag    int64 // seconds since it has acknowledged anything
+	lag    int64         // seconds since it has acknowledged anything
+	behind time.Duration // its replication lag
 
 	pending int64 // bytes on their way to it
 	sent    int64
@@ -209,7 +221,7 @@ func (r *replicas) all() (list []replicaFigures) {
 	for _, l := range r.links() {
 		phase := l.phase.Load()
 		st := l.conn.Stats()
-		f := replicaFigures{ip: l.address(), port: l.wish.port, state: phaseNames[phase], offset: l.has(), pending: int64(st.OutPending), sent: st.BytesOut}
+		f := replicaFigures{ip: l.address(), port: l.wish.port, state: phaseNames[phase], offset: l.has(), pending: int64(st.OutPending), sent: st.BytesOut, behind: l.replicationLag()}
 		if phase == phaseOnline {
 			f.lag = int64(l.lag() / time.Second)
 		}
@@ -226,6 +238,7 @@ var replicaRows = each[replicaFigures]{label: "replica", visit: func(r *reading,
 }, rows: []stat.Row[replicaFigures]{
 	stat.Gauge("offset", "How much of the stream a replica has.", "connected_slave_offset_bytes", func(f replicaFigures) any { return f.offset }),
 	stat.Gauge("lag", "Seconds since a replica has acknowledged anything.", "connected_slave_lag_seconds", func(f replicaFigures) any { return f.lag }),
+	stat.Gauge("lag_ms", "Age of the oldest change that a replica has not applied.", "connected_slave_replication_lag_seconds", func(f replicaFigures) any { return lagSeconds(f.behind) }),
 	stat.Gauge("online", "1 if a replica has all data and follows its changes.", "connected_slave_online", func(f replicaFigures) any { return flagOf(f.state == phaseNames[phaseOnline]) }),
 }}
 

@@ -36,7 +36,7 @@ func (c *client) streamKind(s *value.Stream) rdb.Kind {
 func (c *client) writeStream(w *rdb.Writer, it core.Item) {
 	s := value.OpenStream(c.placed(it))
 	kind := rdb.KindStream2
-	if !w.Valkey { // which has none of the later kinds, and not what they hold
+	if !w.Valkey && !w.OldStreams { // Valkey has none of the later kinds, and not what they hold
 		kind = c.streamKind(&s)
 	}
 	w.Kind(kind)

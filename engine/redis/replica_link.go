@@ -23,6 +23,10 @@ type replicaLink struct {
 	psync bool // it is told where it goes on
 	since time.Time
 
+	note    peerNote // as it was when the replica connected
+	dialect dialect
+	filter  *streamFilter // nil: it gets everything; guarded by use
+
 	phase   atomic.Int32
 	pace    atomic.Int32
 	posted  atomic.Bool  // pump is on its way
@@ -143,6 +147,7 @@ func (l *replicaLink) pump(w *engine.Worker) {
 	if l.ended {
 		return
 	}
+	l.e.replicas.times.note(l.e.changelog.End(), l.e.clock())
 	far := l.conn.Stats().OutPending > sendAhead
 	for reader := l.reader.Load(); !far; {
 		if w.Full() {
@@ -150,7 +155,7 @@ func (l *replicaLink) pump(w *engine.Worker) {
 			return
 		}
 		b, held := reader.NextHeld(l.sent + pumpPiece)
-		if far = !held; held && b == nil {
+		if far = !held; held && b == nil || !l.understands(b) {
 			return
 		}
 		w.Out = append(w.Out, b...)
@@ -203,6 +208,9 @@ func (l *replicaLink) next() (b []byte, caughtUp bool, err error) {
 		return nil, true, nil
 	}
 	some, err := l.reader.Load().Next(l.sent + pumpPiece)
+	if !l.understands(some) {
+		return nil, false, errGoneClient
+	}
 	l.sent += uint64(len(some))
 	return append(b, some...), len(some) == 0, err
 }
@@ -218,7 +226,7 @@ func (l *replicaLink) end() *changelog.Reader {
 		return nil
 	}
 	l.ended = true
-	if l.phase.Load() != phaseOnline {
+	if l.phase.Load() != phaseOnline || l.filter != nil && l.filter.missing != 0 {
 		reader.Close()
 		return nil
 	}
@@ -228,7 +236,9 @@ func (l *replicaLink) end() *changelog.Reader {
 // acknowledged is told by the replica, on its loop. The first time after a snapshot between marks it says that it has found the end of it.
 func (l *replicaLink) acknowledged(written, synced uint64) {
 	l.acked.Store(int64(l.e.clock()))
-	l.answers.Add(1)
+	if l.answers.Add(1) == 1 && l.note.loads > 0 && !l.conn.Killed() && l.phase.Load() >= phaseLoading {
+		l.e.replicas.peers.set(l.name(), peerNote{loads: l.note.loads}) // it has loaded that version
+	}
 	reader := l.reader.Load()
 	if reader == nil {
 		return
@@ -272,12 +282,12 @@ func (l *replicaLink) look(patience time.Duration) {
 
 // ignoresExpiry tells whether there are fields that expire, of which the replica seems to know nothing.
 func (l *replicaLink) ignoresExpiry() bool {
-	return !l.wish.timed && !l.wish.valkey && l.e.store.AnyTimed() && l.e.settings.Int("rdb-version") < timedVersion
+	return l.dialect.features&featureFieldExpiry == 0 && l.e.store.AnyTimed()
 }
 
 // refuseTimed ends the link to a replica that would have other data than this server.
 func (l *replicaLink) refuseTimed() {
-	l.e.log.Error("A replica cannot follow: there are hashes with fields that expire, which it does not say it knows. For redis-server 7.4 and later set rdb-version to 12; valkey-server has to be 9.0 or later", "replica", l.name())
+	l.e.log.Error("A replica cannot follow: there are hashes with fields that expire, which it does not say it knows", "replica", l.name(), "needs", featureFieldExpiry.needs())
 	l.conn.Kill("fields that expire")
 }
 

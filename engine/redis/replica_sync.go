@@ -153,12 +153,12 @@ func (r *replicas) noteSync(l *replicaLink) {
 // syncForm is what a replica is sent. Those that want the same get it together.
 type syncForm struct {
 	inOnePiece          bool // a file, since it wants to know the length, or the server is told to
-	valkey              bool // in Valkey's form
 	filtered, functions bool // see replicaWish
+	dialect             dialect
 }
 
 func (r *replicas) form(l *replicaLink) syncForm {
-	return syncForm{!l.wish.mark || !r.e.settings.Bool("repl-diskless-sync"), l.wish.valkey, l.wish.filtered, l.wish.functions}
+	return syncForm{!l.wish.mark || !r.e.settings.Bool("repl-diskless-sync"), l.wish.filtered, l.wish.functions, l.dialect}
 }
 
 // sync sends one snapshot to those that wait for one of the same form.
@@ -230,6 +230,7 @@ func (p *syncPass) begin() {
 			continue
 		}
 		p.r.noteSync(l)
+		p.r.peers.set(l.name(), peerNote{}) // a version that it cannot load is not tried again
 		head := ""
 		if l.psync {
 			head = fmt.Sprintf("+FULLRESYNC %s %d\r\n", id, end)
@@ -276,7 +277,7 @@ func (p *syncPass) send() error {
 func (p *syncPass) write(to io.Writer) error {
 	e := p.r.e
 	if !p.form.filtered {
-		return e.writeSnapshot(context.Background(), to, rdbAux{valkey: p.form.valkey}, p.begin)
+		return e.writeSnapshot(context.Background(), to, rdbAux{dialect: p.form.dialect}, p.begin)
 	}
 	e.follower.step.Lock()
 	tx := e.store.NewTx()

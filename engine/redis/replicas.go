@@ -39,6 +39,8 @@ type replicas struct {
 	noted   string        // the keeper's: what the list of replicas in the data directory says
 	joined  chan struct{} // wakes the keeper for that
 	hand    handover
+	peers   peerNotes
+	times   streamTimes
 }
 
 // syncFigures count for INFO.
@@ -156,6 +158,7 @@ func (r *replicas) keep() {
 func (r *replicas) look() {
 	patience := time.Duration(r.e.settings.Int("repl-timeout")) * time.Second
 	links := r.links()
+	r.times.note(r.e.changelog.End(), r.e.clock())
 	for _, l := range links {
 		l.look(patience)
 	}

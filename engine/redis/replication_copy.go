@@ -209,6 +209,7 @@ func (c *fullCopy) takeOver(hello *psync.Hello) error {
 	c.kept.Begin()
 	f.inherit(true)
 	f.repaired()
+	e.replicas.times.reset()
 	c.l.own = false
 	if c.direct {
 		e.data.EndLoading()

@@ -93,7 +93,7 @@ func (e *Engine) sendNow(conn *engine.Conn, of replicaWish) error {
 // writeFor writes the snapshot that a client wants.
 func (e *Engine) writeFor(of replicaWish, to io.Writer) error {
 	if !of.filtered {
-		return e.writeSnapshot(context.Background(), to, rdbAux{valkey: of.valkey}, nil)
+		return e.writeSnapshot(context.Background(), to, rdbAux{dialect: e.dialectOf(of, 0)}, nil)
 	}
 	w := rdb.FileWriter{}
 	w.Compress = e.compress.Bool()

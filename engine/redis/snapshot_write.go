@@ -3,6 +3,7 @@
 package redis
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"os"
@@ -18,8 +19,8 @@ import (
 
 // rdbAux is what a snapshot says of itself.
 type rdbAux struct {
-	aofBase bool // it is the first file of an append-only log
-	valkey  bool // it is for Valkey 9 or later
+	aofBase bool    // it is the first file of an append-only log
+	dialect dialect // of the replica that it is for
 	origin  origin
 }
 
@@ -146,8 +147,9 @@ func (s *snapshotWriter) begin() {
 		return
 	}
 	e := s.e
-	s.beginFile(e.fileVersion(s.aux.valkey), s.aux, s.used)
-	s.aside.w.Valkey = s.Valkey
+	s.beginFile(e.fileVersion(s.aux.dialect), s.aux, s.used)
+	s.OldStreams = s.aux.dialect.oldStreams
+	s.aside.w.Valkey, s.aside.w.OldStreams = s.Valkey, s.OldStreams
 	for db := range e.store.Databases() {
 		if n := e.store.Len(db); n > 0 {
 			s.Database(db)
@@ -194,12 +196,9 @@ func (s *snapshotWriter) end() {
 	}
 }
 
-// fileVersion is that of the setting, or the one that fields with an expiry need, if there are any. Only while the store is held.
-func (e *Engine) fileVersion(valkey bool) int {
-	version := int(e.settings.Int("rdb-version"))
-	if valkey {
-		return rdb.Valkey
-	}
+// fileVersion is that of the replica or the setting, or the one that fields with an expiry need, if there are any. Only while the store is held.
+func (e *Engine) fileVersion(d dialect) int {
+	version := cmp.Or(d.version, int(e.settings.Int("rdb-version")))
 	if e.store.AnyTimed() {
 		version = max(version, rdb.KindHashTTL.Version())
 	}

@@ -16,6 +16,8 @@ type Writer struct {
 	Name     []byte // the key, which a file has behind the kind; nil in payloads
 	Valkey   bool   // write what Valkey 9 reads: fields that expire have another form there
 
+	OldStreams bool // write streams as KindStream2, even if they have what only later kinds hold
+
 	// Full takes what is in Out, when that is about FullAt bytes, and gives an empty buffer to go on with. nil: Out grows.
 	Full   func(b []byte) []byte
 	FullAt int
