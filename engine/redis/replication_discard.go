@@ -140,6 +140,9 @@ func (e *Engine) discardedFiles() (copies []discardedFile, incomplete []string, 
 
 // findDiscarded makes INFO show the latest copy of an earlier run.
 func (f *follower) findDiscarded() {
+	if !f.managed() {
+		return
+	}
 	copies, _, _ := f.e.discardedFiles() // a directory that cannot be read has none to show
 	if len(copies) > 0 {
 		f.mu.Lock()

@@ -190,6 +190,7 @@ func TestOnlyTheNewestDiscardedCopiesAreKept(t *testing.T) {
 	if copies := n.copies(); !slices.Equal(copies, saved[2:]) {
 		t.Errorf("kept %q of %q", copies, saved)
 	}
+	n.manage(true)
 	n.e.follower.findDiscarded()
 	if got := n.field("repl_discarded_file"); got != saved[3] || valueIn(t, got, "k") != bulk("3") {
 		t.Errorf("after a restart INFO shows %q", got)
