@@ -280,7 +280,7 @@ func forAll[S any](servers []S, do func(S) error) error {
 		all.Add(1)
 		engine.Go("server of a cluster", hclog.Default(), func() {
 			defer func() { <-seats; all.Done() }()
-			errs[i] = do(l)
+			errs[i] = engine.Catch("server of a cluster", hclog.Default(), func() error { return do(l) })
 		})
 	}
 	all.Wait()

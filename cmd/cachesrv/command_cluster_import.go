@@ -110,7 +110,7 @@ func (i *clusterImport) run(ctx context.Context, from string, finish bool, in io
 	}()
 	for _, s := range i.shards {
 		i.start("import from "+s.node.address, func() {
-			err := s.run()
+			err := engine.Catch("import", hclog.Default(), s.run)
 			select {
 			case i.failed <- fmt.Errorf("%s: %w", s.node.address, err):
 			default:

@@ -91,6 +91,16 @@ const mostInside = 1000
 
 // Run runs commands in their order, up to replay.Window of them. After an error, a *replay.Error or errClosing, the stream cannot go on.
 func (a *Applier) Run(list []replay.Command) error {
+	err := engine.Catch("applier", a.c.e.log, func() error { return a.run(list) })
+	if errors.Is(err, engine.ErrPanic) {
+		a.c.tx.Abandon()
+		a.inside = 0
+		return &replay.Error{At: a.Applied, Why: err}
+	}
+	return err
+}
+
+func (a *Applier) run(list []replay.Command) error {
 	a.lookAhead(list)
 	if a.Counts {
 		a.c.run.start = a.c.e.clock()

@@ -134,11 +134,13 @@ func (c *client) awaitMark(slot int) {
 	}
 	p.marks.Add(slot, slot)
 	engine.Go("opening a slot", e.log, func() {
+		defer func() { // also after a panic: clients wait for it
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			p.marks.Remove(slot)
+			p.resume()
+		}()
 		e.cluster.agree(slot)
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.marks.Remove(slot)
-		p.resume()
 	})
 }
 

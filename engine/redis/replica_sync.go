@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/redis/persistence"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
@@ -173,7 +174,7 @@ func (r *replicas) sync() error {
 	}
 	r.mu.Unlock()
 	p := &syncPass{r: r, form: form}
-	err := p.send()
+	err := engine.Catch("full sync", r.e.log, p.send)
 	if err != nil && !p.begun { // they would be tried again at once
 		r.mu.Lock()
 		p.to = r.waiting(form)

@@ -104,7 +104,7 @@ func (r *replicas) feed() bool {
 	r.mu.Lock()
 	r.alone = time.Now()
 	r.mu.Unlock()
-	if !r.e.data.Start("replicas", r.keep) {
+	if !r.e.data.StartLoop("replicas", r.keep) {
 		r.e.changelog.unfollow()
 		return false
 	}

@@ -57,11 +57,11 @@ func (l *link) copy(conn *psync.Conn, a *psync.Answer, hello *psync.Hello) error
 	}()
 	c := &fullCopy{l: l, hello: hello, answer: a, db: -1}
 	began := time.Now()
-	if err := c.receive(t); err != nil {
+	if err := engine.Catch("full sync", l.e.log, func() error { return c.receive(t) }); err != nil {
 		c.giveUp()
 		return fmt.Errorf("the full copy has failed: %w", err)
 	}
-	if err := c.takeOver(hello); err != nil {
+	if err := engine.Catch("full sync", l.e.log, func() error { return c.takeOver(hello) }); err != nil {
 		c.giveUp()
 		return err
 	}

@@ -41,7 +41,7 @@ func (f *follower) repaired() {
 }
 
 // diverge records that the stream could not be applied. The link ends, so the write is never acknowledged, and the next
-// one asks for a full sync. follower.step is held.
+// one asks for a full sync.
 func (l *link) diverge(cause error) error {
 	what, _, _ := strings.Cut(cause.Error(), ", with args") // health probes show the reason, and must not show data
 	reason := oneLine("cannot apply a write from the primary (" + what + "). Waiting for a full sync")

@@ -107,13 +107,16 @@ func (l *link) run() {
 		<-l.before
 	}
 	for !l.over() {
-		err := l.once()
+		err := engine.Catch("link to the primary", l.e.log, l.once)
 		if l.stage() == stageConnected {
 			l.since.Store(time.Now().UnixNano())
 		}
 		l.conn.Store(nil)
 		if l.over() {
 			break
+		}
+		if errors.Is(err, engine.ErrPanic) && !errors.Is(err, errReplicaFault) { // the data may not match the offset
+			err = l.diverge(err)
 		}
 		l.enter(stageConnect)
 		l.report(err)

@@ -42,7 +42,7 @@ func (e *Engine) send(conn *engine.Conn, of replicaWish) {
 		conn.Kill(err.Error())
 		return
 	}
-	err := e.sendNow(conn, of)
+	err := engine.Catch("snapshot to a client", e.log, func() error { return e.sendNow(conn, of) })
 	e.data.Finish()
 	if err != nil {
 		e.log.Warn("A snapshot could not be sent to a client", "client", addr(conn.Remote()), "error", err)

@@ -55,7 +55,7 @@ func (l *loader) load(r io.Reader) (rest io.Reader, err error) {
 		l.wait.Add(1)
 		engine.Go("snapshot loader", e.log, l.work)
 	}
-	err = l.read()
+	err = engine.Catch("snapshot reader", e.log, l.read)
 	close(l.chunks)
 	l.wait.Wait()
 	l.settle()

@@ -6,6 +6,10 @@ import (
 	"io"
 	"sync/atomic"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/cachesrv/cachesrv/engine"
 )
 
 const (
@@ -43,16 +47,19 @@ func (e *Engine) newSpool(w io.Writer, rest func()) (*spool, bool) {
 		less: make(chan struct{}, 1), done: make(chan struct{}), began: time.Now(), rest: rest,
 	}
 	e.walk.spool.Store(s)
-	return s, e.data.StartLowPriority("snapshot writer", s.write)
+	return s, e.data.StartLowPriority("snapshot writer", func() { s.write(e.log) })
 }
 
-func (s *spool) write() {
+func (s *spool) write(log hclog.Logger) {
 	defer close(s.done)
 	defer s.failed.Store(true) // also if the writer panics: nobody is to wait for it
 	for b := range s.full {
 		if s.err == nil {
-			_, err := s.out.Write(b)
-			if s.err = err; err != nil {
+			s.err = engine.Catch("snapshot writer", log, func() error {
+				_, err := s.out.Write(b)
+				return err
+			})
+			if s.err != nil {
 				s.failed.Store(true)
 			}
 		}

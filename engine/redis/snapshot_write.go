@@ -228,7 +228,8 @@ func (s *snapshotWriter) write(w *recordWriter, db int, it core.Item) error {
 		return io.ErrClosedPipe // the spool knows better
 	}
 	s.e.walk.walked.Add(1)
-	return w.record(db, it)
+	// This may run in a client's command. If a panic only closed that connection, the snapshot would succeed without the key.
+	return engine.Catch("snapshot", s.e.log, func() error { return w.record(db, it) })
 }
 
 // record writes one key, whose item does not change meanwhile.

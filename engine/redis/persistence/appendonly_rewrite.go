@@ -11,17 +11,24 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/core/vfs"
+	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/redis/aof"
 )
 
 // rewrite replaces the files of the log. The caller has begun the job. While it runs the old files and the new increment are one log; so an end at any
 // moment leaves a log that is whole. Without a log (appendonly no) it writes a base alone.
-func (a *appendOnly) rewrite(ctx context.Context) (err error) {
+func (a *appendOnly) rewrite(ctx context.Context) error {
 	a.mu.Lock()
 	a.began, a.scheduled = time.Now(), false
 	a.mu.Unlock()
 	a.hush()
-	defer func() { a.rewritten(err) }()
+	err := engine.Catch("aof rewrite", a.e.log, func() error { return a.replaceFiles(ctx) })
+	a.rewritten(err)
+	return err
+}
+
+// replaceFiles does the work of rewrite.
+func (a *appendOnly) replaceFiles(ctx context.Context) error {
 	l := a.log.Load()
 	m, err := a.known()
 	if err != nil {
@@ -34,7 +41,7 @@ func (a *appendOnly) rewrite(ctx context.Context) (err error) {
 	if err := w.begin(); err != nil {
 		return err
 	}
-	if err := w.base(ctx); err != nil {
+	if err := engine.Catch("aof rewrite", a.e.log, func() error { return w.base(ctx) }); err != nil {
 		w.undo()
 		return err
 	}

@@ -17,23 +17,42 @@ import (
 func (e *Engine) Load(done func(error)) {
 	e.BeginLoading()
 	started := e.Start("load", func() {
-		err := errors.New("a panic, see above")
-		defer func() {
-			if err == nil {
-				e.EndLoading()
-			}
-			done(err)
-		}()
-		if err = e.loadData(); err == nil {
-			err = e.server.Ready()
+		err := engine.Catch("load", e.log, e.loadAndStart)
+		if err == nil {
+			e.EndLoading()
 		}
-		if err == nil && (!e.Start("saves", e.keepSaving) || !e.Start("backups", e.keepBackups)) {
-			err = engine.ErrStopped
-		}
+		done(err)
 	})
 	if !started {
 		done(engine.ErrStopped)
 	}
+}
+
+// loadAndStart loads the data, lets the server take its role, and starts the background tasks.
+func (e *Engine) loadAndStart() error {
+	if err := e.loadData(); err != nil {
+		return err
+	}
+	if err := e.server.Ready(); err != nil {
+		return err
+	}
+	if !e.StartLoop("saves", e.keepSaving) || !e.StartLoop("backups", e.keepBackups) {
+		return engine.ErrStopped
+	}
+	return nil
+}
+
+// StartLoop is Start for a background task that the server cannot do without: after a panic it is started again.
+func (e *Engine) StartLoop(name string, loop func()) bool {
+	return e.Start(name, func() {
+		for engine.Catch(name, e.log, func() error { loop(); return nil }) != nil {
+			select {
+			case <-time.After(time.Second):
+			case <-e.Stopping():
+				return
+			}
+		}
+	})
 }
 
 // BeginLoading has commands that need data refused until EndLoading.
@@ -61,7 +80,7 @@ func (e *Engine) loadData() error {
 	}
 	e.lockSnapshot()
 	e.saves.base.Store(e.server.Changes())
-	if !e.Start("aof", e.aof.keep) {
+	if !e.StartLoop("aof", e.aof.keep) {
 		return engine.ErrStopped
 	}
 	return nil
