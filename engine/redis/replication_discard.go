@@ -58,7 +58,9 @@ func (l *link) trySaveUnique(hello *psync.Hello, a *psync.Answer) error {
 	}
 	var name string
 	var err error
+	message := "Saved a copy of data that the primary may lack, before a full sync replaces it. Remove the file if it is not needed"
 	if precious {
+		message = "This server had data of its own before it became a replica. It is kept in a snapshot beside the new data's; remove that if it is not needed"
 		name, err = e.saveBeforeReplication()
 	} else {
 		name, err = e.saveDiscarded(keep)
@@ -66,8 +68,7 @@ func (l *link) trySaveUnique(hello *psync.Hello, a *psync.Answer) error {
 	if err != nil {
 		return err
 	}
-	e.log.Warn("Saved a copy of data that the primary may lack, before a full sync replaces it. Remove the file if it is not needed",
-		"file", name, "keys", keys, "id", at.ID, "offset", at.End)
+	e.log.Warn(message, "file", name, "keys", keys, "id", at.ID, "offset", at.End)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.precious, f.savedAt, f.savedFile = false, at, name
