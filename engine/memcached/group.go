@@ -5,11 +5,14 @@ package memcached
 import (
 	"net"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/cachesrv/cachesrv/config"
+	"github.com/cachesrv/cachesrv/core/vfs"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/changelog"
 	"github.com/cachesrv/cachesrv/engine/group/member"
 )
 
@@ -23,11 +26,20 @@ type membership struct {
 	own     atomic.Bool            // the items are this server's, if it has a lease
 	primary atomic.Pointer[string] // where clients are served, "" if nobody knows
 	changed chan struct{}          // closed when the last change of roles is done; nil: there was none. It belongs to who calls Lead and Follow
+
+	faults   faults
+	discards discards
+	pause    pause
+	handover chan struct{} // holds a token during a handover; no mutex, because that waits for the network
+
+	freezing sync.Mutex // guards frozen; taken outside of the store
+	frozen   changelog.Reason
 }
 
 func (g *membership) init(e *Engine) error {
 	g.e, g.on = e, e.conf.Get("group") != ""
 	g.primary.Store(new(string))
+	g.discards.files, g.handover = vfs.OS, make(chan struct{}, 1)
 	return g.waits.init(g)
 }
 
@@ -55,7 +67,7 @@ func (g *membership) Lease(until time.Time) {
 	g.waits.moved()
 }
 
-// change does what a change of roles takes, behind the one before. Nobody waits for it: who hands over holds the store until this server has obeyed.
+// change does what a change of roles takes, behind the one before. Nobody waits for it: a link may take a while to end.
 func (g *membership) change(f func()) {
 	before, done := g.changed, make(chan struct{})
 	g.changed = done
@@ -77,61 +89,53 @@ func (g *membership) end() {
 	}
 }
 
-// Lead implements member.Server.
+// Lead implements member.Server. The history branches here, so the other members continue with a partial resync.
 func (g *membership) Lead() {
 	g.change(func() {
+		g.e.replicas.promote()
+		g.faults.clear()
+		g.waits.asked.Store(0) // a full sync may have lowered the offset
+		g.freeze(changelog.Following|changelog.HandingOver, false)
 		g.e.replicas.open()
 		g.own.Store(true)
 	})
 }
 
-// Follow implements member.Server. Clients of a former primary have to look for the new one.
+// Follow implements member.Server.
 func (g *membership) Follow(host string, port int) {
-	e := g.e
-	if g.own.Swap(false) {
-		if s := e.server.Load(); s != nil {
-			s.Conns(func(conn *engine.Conn) bool {
-				conn.Kill(notServed)
-				return true
-			})
-		}
-	}
+	g.demote()
 	g.change(func() {
-		g.own.Store(false)
-		e.replicas.close()
-		e.follow(host, strconv.Itoa(port), true)
+		g.demote() // a Lead may still have been pending
+		g.freeze(changelog.Following, true)
+		g.e.replicas.close()
+		g.e.follow(host, strconv.Itoa(port), true)
 	})
+}
+
+// demote stops serving items. Clients of a former primary have to look for the new one.
+func (g *membership) demote() {
+	if s := g.e.server.Load(); g.own.Swap(false) && s != nil {
+		s.Conns(func(conn *engine.Conn) bool {
+			conn.Kill(notServed)
+			return true
+		})
+	}
 }
 
 // Place implements member.Server.
 func (g *membership) Place() member.Place {
-	p := member.Place{Priority: 100}
-	if r := g.e.replica.Load(); r.follows() {
-		p.Offset, p.History, p.Follows = r.offset.Load(), *r.id.Load(), r.up.Load()
-		return p
+	h, offset := position(g.e.replicas.log)
+	p := member.Place{Priority: 100, History: h.ID, Offset: offset}
+	if g.faults.reason() != "" {
+		p.Priority = 0
+	} else if r := g.e.replica.Load(); r.follows() {
+		p.Follows = r.up.Load()
 	}
-	p.History, p.Offset = g.e.replicas.log.History().ID, g.e.replicas.log.End()
 	return p
 }
 
 // HasData implements member.Server.
 func (g *membership) HasData() bool { return g.e.store.Len(0) > 0 }
-
-// handoverPatience is for how long clients wait at most until a replica has everything.
-const handoverPatience = 3 * time.Second
-
-// HandOver implements member.Server: a replica takes over that has all items. Clients wait meanwhile, since the store is held.
-func (g *membership) HandOver(to string) (err error) {
-	m := g.Present()
-	if m == nil {
-		return engine.ErrStopped
-	}
-	tx := g.e.store.NewTx()
-	tx.Enter()
-	defer tx.Leave()
-	tx.Exclusive(func() { err = m.HandOver(to, handoverPatience) })
-	return err
-}
 
 // PrepareStop implements engine.Engine: who is told to stop hands its role over first.
 func (e *Engine) PrepareStop(string) error {
@@ -168,16 +172,21 @@ const notServed = "another server is the primary of the group"
 // away, whatever it speaks.
 func (x *call) mayServe(items bool) bool {
 	g := &x.e.group
+	if items && g.pause.on.Load() {
+		if x.s.datagram {
+			x.notServed("the primary of the group is changing")
+			return false
+		}
+		if g.pause.suspend(x.s.c) {
+			return false
+		}
+	}
 	if items && g.on && !g.serves() {
 		text := "this server is not the primary of its group"
 		if at := *g.primary.Load(); at != "" && !g.own.Load() {
 			text += ": that is " + at
 		}
-		if x.s.binary {
-			x.refuseWith(statusTemporary, text)
-		} else {
-			x.write("SERVER_ERROR " + text)
-		}
+		x.notServed(text)
 		x.s.close(notServed)
 		return false
 	}
@@ -187,6 +196,14 @@ func (x *call) mayServe(items bool) bool {
 	}
 	x.served = x.served || items
 	return true
+}
+
+func (x *call) notServed(text string) {
+	if x.s.binary {
+		x.refuseWith(statusTemporary, text)
+	} else {
+		x.write("SERVER_ERROR " + text)
+	}
 }
 
 // outlived tells whether the replies may not be true any more: the process has stood still since the requests came, and another server may be the primary by now.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/cachesrv/cachesrv/config"
@@ -16,6 +17,8 @@ import (
 type durability struct {
 	g    *membership
 	sync *config.Value // replication-durability: 1 for sync
+
+	counting sync.Mutex // held while safe is computed and stored, so that a stale result cannot replace a newer one
 
 	needed atomic.Pointer[[]string] // replicas that have to have a change before it is safe
 	safe   atomic.Uint64            // up to where they do
@@ -65,13 +68,16 @@ func (d *durability) count() {
 	if !d.on() {
 		return
 	}
+	d.counting.Lock()
 	safe := uint64(math.MaxUint64)
 	if needed := d.needed.Load(); needed != nil {
 		for _, name := range *needed {
 			safe = min(safe, d.g.e.replicas.has(name))
 		}
 	}
-	if d.safe.Swap(safe) != safe {
+	changed := d.safe.Swap(safe) != safe
+	d.counting.Unlock()
+	if changed {
 		d.moved()
 	}
 }
@@ -86,7 +92,7 @@ func (d *durability) moved() {
 // Reach implements engine.Gate. Who has lost the lease may not even say what he has read.
 func (d *durability) Reach(pos uint64) engine.Reached {
 	switch {
-	case d.g.own.Load() && !d.g.Leased():
+	case !d.g.serves():
 		return engine.Never
 	case !d.on() || pos <= d.safe.Load():
 		return engine.Open

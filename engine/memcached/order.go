@@ -34,7 +34,7 @@ func (e *Engine) standing() string {
 	if next := e.next.Load(); next != nil { // before the replica: it is that one's by the time that this is nil again
 		primary = *next
 	} else if r := e.replica.Load(); r.follows() {
-		if primary, offset = r.primary, r.offset.Load(); r.up.Load() {
+		if primary, offset = r.primary, r.log.End(); r.up.Load() {
 			link = "up"
 		}
 	} else {

@@ -3,6 +3,7 @@
 package memcached
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -37,20 +38,30 @@ type replica struct {
 	alone atomic.Bool   // the primary's items are here, and it is gone
 	taken chan struct{} // gets a word when a client has changed something since
 
-	x      *call                  // does what the stream says
-	id     atomic.Pointer[string] // of the history that the items belong to; "": of none
-	offset atomic.Uint64
-	warm   bool // all items have come once
-	old    bool // the items are from before those that come now
-	told   string
-	asked  bool // to say how far it is
+	// log has the primary's stream at the primary's offsets, and so the position of the items. In a group it is the
+	// server's own change log, with a backlog. Elsewhere clients may change items, so the position ends with the link.
+	log     *changelog.Log
+	sending chan struct{} // holds a token while an acknowledgement is sent; no mutex, because that waits for the network
+
+	x     *call  // does what the stream says
+	forks []fork // that the stream has not reached yet
+	warm  bool   // all items have come once
+	old   bool   // the items are from before those that come now
+	told  string
+	asked bool // to say how far it is
 }
 
 // follow begins to follow a primary. The server follows nobody yet.
 func (e *Engine) follow(host, port string, grouped bool) {
 	r := &replica{e: e, primary: net.JoinHostPort(host, port), grouped: grouped, ended: make(chan struct{}), taken: make(chan struct{}, 1)}
-	r.x = &call{e: e, tally: &tally{}, tx: e.store.NewTx()}
-	r.id.Store(new(string))
+	r.x, r.sending = &call{e: e, tally: &tally{}, tx: e.store.NewTx()}, make(chan struct{}, 1)
+	if e.group.on {
+		r.log = e.replicas.log
+		r.log.SetBacklog(e.replicas.backlog())
+	} else {
+		r.log = changelog.New()
+		_ = r.forget() // a new log has no readers
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	r.stop = cancel
 	e.replica.Store(r)
@@ -104,33 +115,61 @@ func (r *replica) Command(_ int, words [][]byte) {
 // Removed implements core.Journal.
 func (r *replica) Removed(int, []byte, core.RemoveReason) {}
 
+// position is where the items are in the stream. The id is empty if they belong to no history.
+func (r *replica) position() changelog.Stretch {
+	h, end := position(r.log)
+	return changelog.Stretch{ID: h.ID, End: end}
+}
+
+// forget gives the position up.
+func (r *replica) forget() error { return r.log.Adopt(changelog.History{}, 0, -1) }
+
+// The delay before a retry doubles from the first to the longest. It starts low because the replies of a new primary
+// wait for its replicas. A retry after a fault may cost a full sync or a large file, so it backs off further.
+const (
+	firstRetry, longestRetry           = 5 * time.Millisecond, 500 * time.Millisecond
+	firstFaultRetry, longestFaultRetry = 250 * time.Millisecond, 16 * time.Second
+	faultsForgottenAfter               = time.Minute // of a working link
+)
+
 // run follows the primary until clients need this server, or it stops.
 func (r *replica) run(ctx context.Context) {
 	defer close(r.ended)
-	store := r.e.store
-	store.HoldExpiry(true) // the stream says what goes
-	r.e.flusher.expect(r.e.flusher.moment())
-	store.SetJournal(r)
+	if !r.e.group.on { // a member's items stay frozen between links too
+		r.e.holdItems(true) // the stream says what goes
+		defer r.e.holdItems(false)
+		r.e.store.SetJournal(r)
+		defer r.e.store.SetJournal(nil)
+	}
+	retry, faultRetry := firstRetry, firstFaultRetry
 	for ctx.Err() == nil {
+		began := time.Now()
 		err := r.once(ctx)
-		if text := err.Error(); text != r.told && ctx.Err() == nil {
+		if r.up.Swap(false) {
+			if time.Since(began) > longestRetry {
+				retry = firstRetry
+			}
+			if time.Since(began) > faultsForgottenAfter {
+				faultRetry = firstFaultRetry
+			}
+		}
+		delay := retry
+		retry = min(2*retry, longestRetry)
+		if errors.Is(err, errFault) {
+			delay, faultRetry = faultRetry, min(2*faultRetry, longestFaultRetry)
+		} else if text := err.Error(); text != r.told && ctx.Err() == nil {
 			r.told = text
 			r.e.log.Warn("the link to the primary is down, and tried again", "primary", r.primary, "error", err)
 		}
 		r.alone.Store(r.warm && !r.grouped)
 		select {
 		case <-ctx.Done():
-		case <-time.After(time.Second/4 + rand.N(time.Second/2)):
+		case <-time.After(delay/2 + rand.N(delay)):
 		case <-r.taken:
 			r.e.log.Warn("the primary is gone, and clients change items here: this server is a replica no more", "primary", r.primary)
 			r.stop()
 		}
 	}
-	store.SetJournal(nil)
-	store.HoldExpiry(false)
-	r.x.tx.Enter()
-	r.e.flusher.resume(r.x.tx)
-	r.x.tx.Leave()
 }
 
 var errEmpty = errors.New("it has begun anew without any items: those that are here stay, until it has some")
@@ -148,7 +187,19 @@ func (r *replica) once(ctx context.Context) error {
 	defer link.Close()
 	defer context.AfterFunc(ctx, func() { link.Close() })()
 	conn := psync.New(link, patience)
-	hello := psync.Hello{User: conf.Get("masteruser"), Password: conf.Get("masterauth"), Port: int(conf.Int("port")), ID: *r.id.Load(), Offset: r.offset.Load()}
+	at := r.position()
+	hello := psync.Hello{User: conf.Get("masteruser"), Password: conf.Get("masterauth"), Port: int(conf.Int("port")), ID: at.ID, Offset: at.End}
+	var history lineage
+	if r.e.group.on {
+		var refused bool
+		hello.Full, refused = r.e.group.faults.state()
+		hello.Proceed = func(*psync.Answer) (err error) {
+			if history, err = askLineage(conn); err != nil || history == nil && !refused {
+				return err
+			}
+			return r.saveUnique(ctx, history) // before PSYNC, so that the primary holds no snapshot meanwhile
+		}
+	}
 	if m := r.e.group.Present(); m != nil {
 		hello.Address, hello.Port = m.Host(), m.Port() // by which the group knows this server
 	}
@@ -159,10 +210,12 @@ func (r *replica) once(ctx context.Context) error {
 	if len(r.taken) > 0 { // run reads it
 		return errTaken
 	}
-	if answer.Full {
-		if err := r.copy(conn, answer); err != nil {
-			return err
-		}
+	history = history.at(cmp.Or(answer.ID, at.ID), answer.Offset)
+	if r.forks = nil; !answer.Full {
+		r.forks = history.forksAfter(at)
+		r.commit(nil)
+	} else if err := r.copy(ctx, conn, history); err != nil {
+		return err
 	}
 	r.alone.Store(false)
 	select {
@@ -170,7 +223,6 @@ func (r *replica) once(ctx context.Context) error {
 	default:
 	}
 	r.up.Store(true)
-	defer r.up.Store(false)
 	r.told = ""
 	r.e.log.Info("the link to the primary is up", "primary", r.primary, "all items came", answer.Full, "items", r.e.store.Len(0))
 	done := make(chan struct{})
@@ -206,31 +258,51 @@ func (e *Engine) certificates() certs.Files {
 }
 
 // copy takes all items of the primary. What is here goes when the first one comes: a primary that was started anew has none, and takes nothing away.
-func (r *replica) copy(conn *psync.Conn, a *psync.Answer) error {
+func (r *replica) copy(ctx context.Context, conn *psync.Conn, history lineage) error {
 	transfer, err := conn.Transfer()
 	if err != nil {
 		return err
 	}
-	if r.old = r.e.store.Len(0) > 0; r.old && *r.id.Load() == a.ID {
-		r.x.tx.Enter()
-		r.flush()
-		r.x.tx.Leave()
+	if r.e.group.on {
+		if err := r.saveUnique(ctx, history); err != nil {
+			return err
+		}
+	}
+	sameID := r.position().ID == history[0].ID
+	r.old = r.e.store.Len(0) > 0
+	defer func() { r.old = false }()
+	if r.e.group.on || !r.old || sameID { // a group may have chosen a primary without items
+		if err := r.discard(); err != nil {
+			return err
+		}
 	}
 	if err := r.apply(transfer, false); !errors.Is(err, io.EOF) {
-		r.id.Store(new(string))
-		return err
+		return errors.Join(err, r.forget())
 	}
 	if r.old && !r.grouped {
 		return errEmpty
 	}
-	if r.old { // the group has chosen a primary without items
-		r.x.tx.Enter()
-		r.flush()
-		r.x.tx.Leave()
+	if r.old {
+		if err := r.discard(); err != nil {
+			return err
+		}
 	}
 	r.warm = true
-	r.offset.Store(a.Offset)
-	r.id.Store(&a.ID)
+	if err := r.log.Adopt(changelog.History{ID: history[0].ID, Was: history[1:], Foreign: true}, history[0].End, -1); err != nil {
+		return err
+	}
+	r.e.group.faults.clear()
+	return nil
+}
+
+// discard removes all items for a full sync. The position goes first, so that it never claims more than there is.
+func (r *replica) discard() error {
+	if err := r.forget(); err != nil {
+		return err
+	}
+	r.x.tx.Enter()
+	defer r.x.tx.Leave()
+	r.flush()
 	return nil
 }
 
@@ -248,7 +320,9 @@ func (r *replica) acknowledge(conn *psync.Conn, done <-chan struct{}) {
 }
 
 func (r *replica) sayOffset(to io.Writer) error {
-	has := strconv.AppendUint(nil, r.offset.Load(), 10)
+	r.sending <- struct{}{}
+	defer func() { <-r.sending }()
+	has := strconv.AppendUint(nil, r.log.End(), 10)
 	_, err := to.Write(changelog.AppendCommand(nil, [][]byte{wordReplconf, []byte("ACK"), has}))
 	return err
 }
@@ -258,7 +332,6 @@ const readAtOnce = 64 << 10
 // apply does what comes until there is no more. count: it is the stream of changes, whose bytes count.
 func (r *replica) apply(in io.Reader, count bool) error {
 	buf := make([]byte, 0, readAtOnce)
-	var list [8][]byte
 	for {
 		switch n := len(buf); {
 		case n == 0 && cap(buf) > 16*readAtOnce: // a long item has passed
@@ -268,25 +341,9 @@ func (r *replica) apply(in io.Reader, count bool) error {
 		}
 		n, err := in.Read(buf[len(buf):cap(buf)])
 		buf = buf[:len(buf)+n]
-		done := 0
-		r.x.tx.Enter()
-		for {
-			words, used, wrong := changelog.CutCommand(buf[done:], list[:0])
-			if wrong == nil && len(words) > 0 && used > 0 {
-				wrong = r.do(words)
-			}
-			if wrong != nil {
-				r.x.tx.Leave()
-				return wrong
-			}
-			if used == 0 {
-				break
-			}
-			done += used
-		}
-		r.x.tx.Leave()
-		if count {
-			r.offset.Add(uint64(done))
+		done, wrong := r.applyAll(buf, count)
+		if wrong != nil {
+			return r.cannotApply(wrong)
 		}
 		if to, ok := in.(io.Writer); ok && r.asked {
 			r.asked = false
@@ -299,7 +356,48 @@ func (r *replica) apply(in io.Reader, count bool) error {
 	}
 }
 
-var errStrange = errors.New("the primary sends what this version does not know")
+// applyAll applies the complete records in buf up to the first that fails, and returns their length.
+func (r *replica) applyAll(buf []byte, count bool) (int, error) {
+	done := 0
+	var list [8][]byte
+	r.x.tx.Enter()
+	defer r.x.tx.Leave()
+	for {
+		words, used, err := changelog.CutCommand(buf[done:], list[:0])
+		if err == nil && len(words) > 0 && used > 0 {
+			err = r.do(words)
+		}
+		if err != nil || used == 0 {
+			if count && done > 0 {
+				r.commit(buf[:done])
+				r.e.group.faults.clear()
+			}
+			return done, err
+		}
+		done += used
+	}
+}
+
+// commit appends applied records to the log, and takes the id of each fork that it reaches.
+func (r *replica) commit(records []byte) {
+	for {
+		end, next := r.log.End(), fork{at: noFork}
+		if len(r.forks) > 0 {
+			next = r.forks[0]
+		}
+		if next.at <= end {
+			r.log.Rename(next.id)
+			r.forks = r.forks[1:]
+			continue
+		}
+		if len(records) == 0 {
+			return
+		}
+		n := min(uint64(len(records)), next.at-end)
+		r.log.Raw(records[:n], 0, nil)
+		records = records[n:]
+	}
+}
 
 // do does one change of the stream. The words are those of journal.go.
 func (r *replica) do(words [][]byte) error {
@@ -308,7 +406,10 @@ func (r *replica) do(words [][]byte) error {
 		return r.flushed(words[1:])
 	}
 	if len(words) == 1 {
-		return nil // a sign of life
+		if string(words[0]) != "PING" {
+			return fmt.Errorf("%w: %.20q", errStrange, words[0])
+		}
+		return nil
 	}
 	if string(words[0]) == string(wordReplconf) {
 		r.asked = true
@@ -341,6 +442,7 @@ func (r *replica) do(words [][]byte) error {
 		}
 		numbers[i] = n
 	}
+	tx.SeeDue() // the record may be late, or the clocks differ: only the primary decides what has expired
 	tx.Lock1(x.key)
 	defer tx.Unlock()
 	switch word {
@@ -348,12 +450,12 @@ func (r *replica) do(words [][]byte) error {
 		r.e.store.SeenCAS(numbers[2])
 		v := core.Value{Bytes: x.body, Flags: uint32(numbers[0]), ExpireAt: int64(numbers[1]), CAS: numbers[2], Type: core.Type(numbers[3])}
 		if tx.Put(0, x.key, v) != nil {
-			tx.Delete(0, x.key) // without memory for it, no item is better than an old one
+			return r.noRoom()
 		}
 	case "append", "prepend":
 		if it := tx.Find(0, x.key); it.Ok() {
 			if _, joined := x.join(it, word == "prepend"); !joined {
-				tx.Delete(0, x.key)
+				return r.noRoom()
 			}
 		}
 	case "version":
@@ -364,6 +466,16 @@ func (r *replica) do(words [][]byte) error {
 	default:
 		tx.Delete(0, x.key)
 	}
+	return nil
+}
+
+// noRoom handles an item that cannot be stored, with its shard locked. In sync mode an acknowledgement promises that the
+// write survives a failover, so the replica stops. Otherwise a miss is better than an old value.
+func (r *replica) noRoom() error {
+	if r.e.group.waits.on() {
+		return errNoRoom
+	}
+	r.x.tx.Delete(0, r.x.key)
 	return nil
 }
 

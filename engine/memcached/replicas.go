@@ -20,7 +20,7 @@ import (
 )
 
 // replicas belongs to the engine. The store feeds the change log only while there is a replica, or was one shortly before. Each replica has a goroutine, which sends it all items and then
-// their changes.
+// their changes. In a group the log never has a gap: the store feeds it on the primary, and the link on a replica.
 //
 // Locks: feeding, then the store, then mu or the change log's.
 type replicas struct {
@@ -98,12 +98,29 @@ func (r *replicas) join(conn *engine.Conn) bool {
 	if !r.enter(conn) {
 		return false
 	}
+	r.feed()
+	return true
+}
+
+// feed makes the change log the store's journal. feeding is held.
+func (r *replicas) feed() {
 	if !r.fed {
 		r.log.SetBacklog(r.backlog())
 		r.e.store.SetJournal(r.log)
 		r.fed = true
 	}
-	return true
+}
+
+// promote branches the history for a member that becomes the primary of its group. Its link has ended.
+func (r *replicas) promote() {
+	r.feeding.Lock()
+	defer r.feeding.Unlock()
+	if r.log.History().ID == "" { // an incomplete full sync continues no history
+		r.log.Interrupt()
+	} else {
+		r.log.Promote()
+	}
+	r.feed()
 }
 
 func (r *replicas) enter(conn *engine.Conn) bool {
@@ -134,7 +151,7 @@ func (r *replicas) leave(conn *engine.Conn) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.acks, conn)
-	if r.count--; r.count == 0 && !r.closed {
+	if r.count--; r.count == 0 && !r.closed && !r.e.group.on {
 		r.rest = time.AfterFunc(keepFeeding, func() { engine.Go("end of the change log", r.e.log, r.unfeed) })
 	}
 }
@@ -154,9 +171,11 @@ func (r *replicas) forget() {
 		return
 	}
 	r.e.store.SetJournal(nil)
+	if r.fed = false; r.e.group.on { // no client changes items any more, so the history stays true
+		return
+	}
 	r.log.SetBacklog(0)
 	r.log.Interrupt()
-	r.fed = false
 }
 
 // close ends all that follow this server.
@@ -216,6 +235,9 @@ func (r *replicas) serve(conn *engine.Conn, id string, has uint64) {
 func (r *replicas) begin(conn *engine.Conn, id string, has uint64, wake func()) (*changelog.Reader, error) {
 	if h := r.log.History(); h.Has(id, has) {
 		if reader, err := r.log.Follow(changelog.Replica, has, wake); err == nil {
+			reader.Hold() // as after a full sync, it may lag by more than the backlog
+			reader.Seek(has)
+			reader.HoldMost(uint64(heldFactor * r.backlog()))
 			r.e.log.Info("a replica goes on where it was", "replica", conn.Remote().String(), "offset", has)
 			conn.Push([]byte("+CONTINUE " + h.ID + "\r\n"))
 			return reader, nil
@@ -353,6 +375,12 @@ func (r *replicas) stream(conn *engine.Conn, reader *changelog.Reader, news <-ch
 	}
 }
 
+const replyNoPrimary = "-NOMASTERLINK this server is a replica itself"
+
+func (e *Engine) takesReplicas() bool {
+	return !e.replica.Load().follows() && (!e.group.on || e.group.serves())
+}
+
 // fromReplica takes one request of a server that wants to follow this one. It speaks as Redis's replicas do: no client of memcached begins with a *.
 func (s *session) fromReplica(in []byte) int {
 	var list [8][]byte
@@ -390,16 +418,23 @@ func (s *session) fromReplica(in []byte) int {
 			s.peerPort = value
 		case "ip-address":
 			s.peerHost = value
+		case "history":
+			if reply, s.peerHistory = replyNoPrimary, true; s.e.takesReplicas() {
+				reply = lineageOf(s.e.replicas.log).reply()
+			}
 		}
 	case word == "PSYNC" && len(words) == 3:
-		if s.e.replica.Load().follows() || s.e.group.on && !s.e.group.serves() {
-			reply = "-NOMASTERLINK this server is a replica itself"
+		if !s.e.takesReplicas() {
+			reply = replyNoPrimary
 			break
 		}
 		s.settle()
 		s.c.SetClass(engine.Replica)
 		s.c.SetIdleExempt(true)
 		id, conn := string(words[1]), s.c
+		if !s.peerHistory && id != s.e.replicas.log.History().ID { // an older replica would keep reporting its old id
+			id = "?"
+		}
 		next, _ := strconv.ParseUint(string(words[2]), 10, 63)
 		engine.Go("replica", s.e.log, func() { s.e.replicas.serve(conn, id, max(next, 1)-1) })
 		return n

@@ -38,6 +38,8 @@ type session struct {
 	dump    dump      // inDump
 
 	peerHost, peerPort string // of a replica: where it says that it is
+	peerHistory        bool   // of a replica: it has asked for the history, so it can continue under another id
+	datagram           bool   // the requests came over UDP
 }
 
 // Feed implements engine.Session.

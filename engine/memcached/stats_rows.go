@@ -254,7 +254,7 @@ var replicationRows = []statRow{
 		}
 		return 0
 	})),
-	stat.Gauge("replica_offset", "How much of the primary's stream of changes is in the items.", "replica_offset_bytes", asReplica(func(r *replica) any { return r.offset.Load() })),
+	stat.Gauge("replica_offset", "How much of the primary's stream of changes is in the items.", "replica_offset_bytes", asReplica(func(r *replica) any { return r.log.End() })),
 }
 
 var groupRows = []statRow{
