@@ -51,9 +51,7 @@ func cmdSHUTDOWN(x *call) string {
 		return replyBadStop
 	}
 	x.s.close("shutdown")
-	if server := x.e.server.Load(); server != nil {
-		server.AskStop("shutdown command of " + address(x.s.c.Remote()))
-	}
+	x.e.askStop("shutdown command of " + address(x.s.c.Remote()))
 	return ""
 }
 

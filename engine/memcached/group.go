@@ -13,6 +13,7 @@ import (
 	"github.com/cachesrv/cachesrv/core/vfs"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/changelog"
+	"github.com/cachesrv/cachesrv/engine/group"
 	"github.com/cachesrv/cachesrv/engine/group/member"
 )
 
@@ -27,6 +28,8 @@ type membership struct {
 	primary atomic.Pointer[string] // where clients are served, "" if nobody knows
 	changed chan struct{}          // closed when the last change of roles is done; nil: there was none. It belongs to who calls Lead and Follow
 
+	led      atomic.Bool    // this process has been the primary
+	tasks    sync.WaitGroup // see start
 	faults   faults
 	discards discards
 	pause    pause
@@ -40,6 +43,14 @@ func (g *membership) init(e *Engine) error {
 	g.e, g.on = e, e.conf.Get("group") != ""
 	g.primary.Store(new(string))
 	g.discards.files, g.handover = vfs.OS, make(chan struct{}, 1)
+	if g.on {
+		g.freeze(changelog.Following, true) // items from a memory file must stay at their position
+		e.conf.OnChange("availability-zone", func(zone string) {
+			if m := g.Present(); m != nil {
+				m.Move(func(at *group.Member) { at.Zone = zone })
+			}
+		})
+	}
 	return g.waits.init(g)
 }
 
@@ -49,9 +60,8 @@ func (g *membership) join() error {
 	o, err := member.FromSettings(e.conf, int(e.conf.Int("port")), e.certificates(), e.log)
 	if err == nil {
 		o.Server, o.Engine, o.Changed, o.Former = g, e.Name(), g.announce, member.FormerDir(o.Dir)
-		var m *member.Member
-		if m, err = member.Open(*o); err == nil {
-			g.Enter(m)
+		o.System, o.Zone = e.server.Load().System(), e.conf.Get("availability-zone")
+		if err = g.Open(*o); err == nil {
 			return nil
 		}
 	}
@@ -64,6 +74,7 @@ func (g *membership) serves() bool { return g.own.Load() && g.Leased() }
 // Lease implements member.Server.
 func (g *membership) Lease(until time.Time) {
 	g.Grant(until)
+	g.e.store.HoldExpiryFrom(g.Wall(until).UnixMilli()) // another primary may decide from then on what expires
 	g.waits.moved()
 }
 
@@ -81,18 +92,21 @@ func (g *membership) change(f func()) {
 	})
 }
 
-// end leaves the group, and returns when the server's role does not change any more.
-func (g *membership) end() {
-	g.Leave()
-	if g.changed != nil {
-		<-g.changed
-	}
+// start runs a client's order in the background. end waits for it, so it must return once the member is closed.
+func (g *membership) start(name string, f func()) {
+	g.tasks.Add(1)
+	engine.Go(name, g.e.log, func() {
+		defer g.tasks.Done()
+		f()
+	})
 }
 
 // Lead implements member.Server. The history branches here, so the other members continue with a partial resync.
 func (g *membership) Lead() {
 	g.change(func() {
-		g.e.replicas.promote()
+		if g.led.Store(true); !g.own.Load() { // a member that replaces another one after a takeover repeats the call
+			g.e.replicas.promote()
+		}
 		g.faults.clear()
 		g.waits.asked.Store(0) // a full sync may have lowered the offset
 		g.freeze(changelog.Following|changelog.HandingOver, false)
@@ -116,7 +130,9 @@ func (g *membership) Follow(host string, port int) {
 func (g *membership) demote() {
 	if s := g.e.server.Load(); g.own.Swap(false) && s != nil {
 		s.Conns(func(conn *engine.Conn) bool {
-			conn.Kill(notServed)
+			if client, ok := conn.Session().(*session); !ok || !client.operator.Load() {
+				conn.Kill(notServed)
+			}
 			return true
 		})
 	}
@@ -125,28 +141,40 @@ func (g *membership) demote() {
 // Place implements member.Server.
 func (g *membership) Place() member.Place {
 	h, offset := position(g.e.replicas.log)
-	p := member.Place{Priority: 100, History: h.ID, Offset: offset}
-	if g.faults.reason() != "" {
-		p.Priority = 0
-	} else if r := g.e.replica.Load(); r.follows() {
+	p := member.Place{Priority: 100, History: h.ID, Offset: offset, Sync: g.waits.on(), Fault: g.faults.reason()}
+	if r := g.e.replica.Load(); p.Fault == "" && r.follows() {
 		p.Follows = r.up.Load()
 	}
 	return p
 }
 
-// HasData implements member.Server.
-func (g *membership) HasData() bool { return g.e.store.Len(0) > 0 }
+// position is that of the change log. known is false during a full sync, and for the id that a new process starts with.
+func (g *membership) position() (h changelog.History, offset uint64, known bool) {
+	h, offset = position(g.e.replicas.log)
+	return h, offset, g.on && h.ID != "" && (h.Foreign || g.led.Load())
+}
 
-// PrepareStop implements engine.Engine: who is told to stop hands its role over first.
-func (e *Engine) PrepareStop(string) error {
-	if m := e.group.Present(); m != nil && m.Heirs() {
-		m.StopsIn(2 * handoverPatience)
-		if err := e.group.HandOver(""); err != nil {
-			e.log.Warn("no replica takes this server's place before it stops", "reason", err)
+// Position implements member.Candidate. Items are never durable: a crash loses them.
+func (g *membership) Position() (p group.Position, durable bool) {
+	if h, offset, known := g.position(); known {
+		p = group.Position{History: h.ID, Offset: offset}
+		for _, s := range h.Was {
+			p.Forks = append(p.Forks, group.Fork{History: s.ID, Offset: s.End})
 		}
 	}
-	return nil
+	return p, false
 }
+
+// NotReady returns why the server does not do its part in its group; "" if it does, or has no group.
+func (e *Engine) NotReady() string {
+	if s := e.group.Status(); e.group.on && s.Code != member.StatusOK {
+		return s.String()
+	}
+	return ""
+}
+
+// HasData implements member.Server.
+func (g *membership) HasData() bool { return g.e.store.Len(0) > 0 }
 
 // announce keeps the list of nodes for clients that discover them at the primary, unless the settings or a client have given another one.
 func (g *membership) announce(a member.Agreement) {

@@ -94,7 +94,7 @@ func (d *durability) Reach(pos uint64) engine.Reached {
 	switch {
 	case !d.g.serves():
 		return engine.Never
-	case !d.on() || pos <= d.safe.Load():
+	case !d.on() || pos <= d.safe.Load() && d.g.Fresh():
 		return engine.Open
 	}
 	d.Settle(pos)
@@ -118,8 +118,8 @@ func (d *durability) Settle(pos uint64) {
 // hold has the replies of a turn wait that looked at items: it has changed some, or may have seen changes that are not safe.
 func (d *durability) hold(c *engine.Conn) {
 	if d.on() {
-		if end := d.g.e.replicas.log.End(); end > d.safe.Load() {
-			c.HoldFor(end)
+		if end := d.g.e.replicas.log.End(); end > d.safe.Load() || !d.g.Fresh() {
+			c.HoldFor(max(end, 1))
 		}
 	}
 }

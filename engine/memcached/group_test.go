@@ -36,6 +36,7 @@ type node struct {
 	t     *testing.T
 	e     *Engine
 	port  int
+	stop  func() // may be called more than once
 	dir   string
 	skew  atomic.Int64 // added to the store's clock, in ms
 	full  atomic.Bool  // no file can be created
@@ -73,8 +74,13 @@ func await(t *testing.T, what string, f func() bool) {
 
 func newNode(t *testing.T, settings ...string) *node {
 	t.Helper()
+	return nodeAt(t, 0, settings...)
+}
+
+func nodeAt(t *testing.T, port int, settings ...string) *node {
+	t.Helper()
 	n := &node{t: t, dir: t.TempDir()}
-	plan := config.Plan{Engine: config.Memcached, Env: append([]string{"CACHESRV_GROUP=g", "CACHESRV_DIR=" + n.dir}, settings...)}
+	plan := config.Plan{Engine: config.Memcached, Env: append([]string{"CACHESRV_GROUP=g", "CACHESRV_BIND=127.0.0.1", "CACHESRV_DIR=" + n.dir}, settings...)}
 	conf, err := plan.Load()
 	must(t, err)
 	store, err := core.Open(core.Options{Databases: 1, Shards: 4, Now: func() int64 { return time.Now().UnixMilli() + n.skew.Load() }})
@@ -85,17 +91,19 @@ func newNode(t *testing.T, settings ...string) *node {
 	server, err := engine.NewServer(store, n.e, engine.Options{Threads: 1, Log: hclog.NewNullLogger()})
 	must(t, err)
 	n.e.Attach(server)
-	must(t, server.Listen("tcp", "127.0.0.1:0", 0))
+	must(t, server.Listen("tcp", "127.0.0.1:"+strconv.Itoa(port), 0))
 	n.port = server.Addrs()[0].(*net.TCPAddr).Port
 	conf.Note("port", strconv.Itoa(n.port))
 	served := make(chan error)
 	go func() { served <- server.Serve() }()
-	t.Cleanup(func() {
+	n.stop = sync.OnceFunc(func() {
 		must(t, server.Shutdown(context.Background()))
 		<-served
 		n.e.Close()
 		store.Close()
-		if t.Failed() {
+	})
+	t.Cleanup(func() {
+		if n.stop(); t.Failed() {
 			t.Logf("log of port %d:\n%s", n.port, n.logged())
 		}
 	})
@@ -383,14 +391,24 @@ func TestHandoverPausesClientsWithoutHoldingTheStore(t *testing.T) {
 	}
 }
 
-func TestDemotedPrimaryReleasesNoHeldReply(t *testing.T) {
+// Only a member grants the short lease, so this server never has it.
+func TestRepliesWaitForTheShortLeaseAndEndWithTheRole(t *testing.T) {
 	a := newNode(t, "CACHESRV_REPLICATION_DURABILITY=sync")
 	a.lead()
 	a.e.group.Need(nil)
-	a.set("k")
-	a.fakePrimary()
-	if got := a.e.group.waits.Reach(a.e.replicas.log.End()); got != engine.Never {
-		t.Errorf("got %v", got)
+	conn := a.dial()
+	say(t, conn, "set k 0 0 1\r\nv\r\n")
+	await(t, "the item is stored", func() bool { return a.e.store.Len(0) == 1 })
+	if got := a.e.group.waits.Reach(1); got != engine.Shut {
+		t.Errorf("without the short lease: %v", got)
+	}
+	a.e.group.own.Store(false)
+	if got := a.e.group.waits.Reach(1); got != engine.Never {
+		t.Errorf("after a demotion: %v", got)
+	}
+	a.e.group.waits.moved()
+	if got, _ := io.ReadAll(conn); len(got) > 0 {
+		t.Errorf("the client got %q", got)
 	}
 }
 

@@ -360,7 +360,7 @@ func (r *replicas) stream(conn *engine.Conn, reader *changelog.Reader, news <-ch
 		} else if time.Since(heard) > r.patience() {
 			return errors.New("nothing is heard of it")
 		}
-		if time.Since(said) > min(signOfLife, r.patience()/3) {
+		if time.Since(said) > min(signOfLife, r.patience()/3) && (!r.e.group.on || r.e.group.Leased()) { // it would make a deposed primary diverge
 			r.log.Say([]byte("PING"))
 		}
 		if len(b) > 0 {
@@ -378,7 +378,7 @@ func (r *replicas) stream(conn *engine.Conn, reader *changelog.Reader, news <-ch
 const replyNoPrimary = "-NOMASTERLINK this server is a replica itself"
 
 func (e *Engine) takesReplicas() bool {
-	return !e.replica.Load().follows() && (!e.group.on || e.group.serves())
+	return !e.replica.Load().follows() && (!e.group.on || e.group.own.Load())
 }
 
 // fromReplica takes one request of a server that wants to follow this one. It speaks as Redis's replicas do: no client of memcached begins with a *.

@@ -4,6 +4,7 @@ package memcached
 
 import (
 	"bytes"
+	"sync/atomic"
 
 	"github.com/cachesrv/cachesrv/engine"
 )
@@ -20,6 +21,7 @@ const (
 	inSwallow              // bytes of a refused binary request to throw away
 	inWatch                // nobody cares
 	inStream               // requests of a replica
+	inOrder                // none are taken until an order to the group has been carried out
 )
 
 // session implements engine.Session. Only the loop that owns the connection touches it.
@@ -40,6 +42,8 @@ type session struct {
 	peerHost, peerPort string // of a replica: where it says that it is
 	peerHistory        bool   // of a replica: it has asked for the history, so it can continue under another id
 	datagram           bool   // the requests came over UDP
+
+	operator atomic.Bool // it has sent an order to the group, whose reply must survive a demotion; any goroutine reads it
 }
 
 // Feed implements engine.Session.
@@ -95,6 +99,8 @@ func (s *session) step(x *call, in []byte) int {
 		return s.throwValue(in)
 	case inWatch:
 		return len(in)
+	case inOrder:
+		return 0
 	case inStream:
 		return s.fromReplica(in)
 	}

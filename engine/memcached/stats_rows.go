@@ -259,6 +259,25 @@ var replicationRows = []statRow{
 
 var groupRows = []statRow{
 	stat.Text("group_name", inGroup(func(g *membership) any { return g.e.conf.Get("group") })),
+	stat.Text("group_status", inGroup(func(g *membership) any { return g.Status().Code })),
+	stat.Text("group_status_reason", inGroup(func(g *membership) any {
+		if reason := g.Status().Reason; reason != "" { // clients cannot parse a statistic without a value
+			return reason
+		}
+		return nil
+	})),
+	stat.Gauge("group_ready", "1 while this member does its part; otherwise group_status says why not.", "", inGroup(func(g *membership) any {
+		if g.e.NotReady() == "" {
+			return 1
+		}
+		return 0
+	})),
+	stat.Gauge("group_previous_secrets", "Secrets that are no longer configured but still accepted; 0 when a rotation has finished.", "", inGroup(func(g *membership) any {
+		if m := g.Present(); m != nil {
+			return m.PreviousSecrets()
+		}
+		return nil
+	})),
 	stat.Text("group_primary", inGroup(func(g *membership) any { return *g.primary.Load() })),
 	stat.Gauge("group_term", "How many primaries the group has had, as far as this member knows.", "", inGroup(func(g *membership) any { return g.State().Term })),
 	stat.Gauge("group_takes_writes", "1 while this server is the primary of its group, and has a lease.", "", inGroup(func(g *membership) any {

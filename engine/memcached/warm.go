@@ -4,18 +4,19 @@ package memcached
 
 import "encoding/binary"
 
-// Memo is the moment of a flush_all that was still to come, in Unix ms, 0 none, and the list of nodes, its flags in front. Call it after Close.
+// Memo is the moment of a flush_all that was still to come, in Unix ms, 0 none, and the list of nodes, its flags in front.
+// A member of a group adds its position. Call it after Close.
 func (e *Engine) Memo() (memo []byte, keep bool) {
 	memo = binary.LittleEndian.AppendUint64(nil, uint64(e.flusher.moment()))
 	if t := e.cluster.kept(); t != nil {
 		memo = append(binary.LittleEndian.AppendUint32(memo, t.flags), t.data...)
 	}
-	return memo, true
+	return e.group.appendPosition(memo), true
 }
 
 // recall goes on with it. A moment that passed while the server was down has its effect before the first request.
 func (e *Engine) recall(memo []byte) {
-	if len(memo) < 8 {
+	if memo = e.group.recallPosition(memo); len(memo) < 8 {
 		return
 	}
 	at := int64(binary.LittleEndian.Uint64(memo))
@@ -25,6 +26,9 @@ func (e *Engine) recall(memo []byte) {
 		}
 	}
 	e.flusher.expect(at)
+	if e.group.on { // the flush is due only once this server is the primary
+		return
+	}
 	tx := e.store.NewTx()
 	tx.Enter()
 	defer tx.Leave()

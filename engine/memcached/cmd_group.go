@@ -1,0 +1,58 @@
+// Commands for the operator of a group: group leave and group takeover.
+
+package memcached
+
+import (
+	"strings"
+
+	"github.com/cachesrv/cachesrv/engine"
+)
+
+var groupCommands = []command{
+	{name: "group", min: 2, flags: flagStream, run: cmdNothing, subs: groupSubs,
+		syntax: "group leave|takeover", about: "Changes this server's part in its group (the setting cluster-changes says who may)."},
+}
+
+var groupSubs = []command{
+	{name: "leave", min: 2, max: 2, run: cmdGROUPLEAVE, syntax: "group leave",
+		about: "Removes this member from its group until it is restarted, after a handover if it is the primary."},
+	{name: "takeover", min: 2, max: 2, run: cmdGROUPTAKEOVER, syntax: "group takeover",
+		about: "Makes this server the primary, without a quorum if necessary. Writes that it lacks are lost."},
+}
+
+const (
+	replyNoGroup       = "CLIENT_ERROR this server is not a member of a group"
+	replyNoGroupChange = "CLIENT_ERROR changing the group is not allowed"
+)
+
+// group leave
+func cmdGROUPLEAVE(x *call) string { return x.orderMember(x.e.group.Depart) }
+
+// group takeover
+func cmdGROUPTAKEOVER(x *call) string { return x.orderMember(x.e.group.TakeOver) }
+
+// orderMember suspends the client until an operator's order has been carried out, which takes network round trips.
+func (x *call) orderMember(order func() error) string {
+	s := x.s
+	switch {
+	case !x.mayChangeCluster():
+		return replyNoGroupChange
+	case !x.e.group.on:
+		return replyNoGroup
+	}
+	x.e.log.Info("a client has sent group "+x.cmd.name, "client", address(s.c.Remote()))
+	s.state = inOrder
+	s.operator.Store(true)
+	s.c.Suspend()
+	x.e.group.start("order to the group", func() {
+		reply := replyOK
+		if err := order(); err != nil {
+			reply = "SERVER_ERROR " + strings.Join(strings.Fields(err.Error()), " ")
+		}
+		s.c.Post(func(w *engine.Worker) {
+			s.state, w.Out = atLine, append(w.Out, reply+"\r\n"...)
+			s.c.GoOn()
+		})
+	})
+	return ""
+}
