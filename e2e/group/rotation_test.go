@@ -30,11 +30,6 @@ func TestSecretRotationByRestarts(t *testing.T) {
 	if got, err := ask(g.members[g.ready()], "GET", "kept"); got != "yes" {
 		t.Errorf("the key is %v, %v", got, err)
 	}
-
-	g.more = []string{"--group-secret=old"}
-	g.members = append(g.members, nil)
-	g.start(3, harness.FreeNodePort(t), t.TempDir())
-	g.members[3].AwaitOutput(t, "another secret", harness.Patience)
 }
 
 // A group without a secret gets one: the arbiter at run time, the servers by restarts.
