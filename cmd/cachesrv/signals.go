@@ -33,6 +33,9 @@ func catchSignals(engine config.Engines) chan os.Signal {
 // One signal's work comes after another's, and a panic in it is logged: the next signal is still heard.
 func watchSignals(c chan os.Signal, s *config.Settings, log hclog.Logger, out *logWriter, stop func(signal string) bool, silent func() (time.Duration, string), systemd *supervisor, done <-chan struct{}) {
 	defer signal.Stop(c)
+	if s.Bool("config-watch") && s.File() != "" {
+		engine.Go("configuration file", log, func() { watchFile(s.File(), c, done) })
+	}
 	var asked atomic.Bool
 	var first time.Time
 	act := func(got os.Signal) {

@@ -24,10 +24,16 @@ func (e *Engine) openUsers() error {
 	channels := func(word string) { e.users.SetOpenChannels(word == "allchannels") }
 	channels(s.Get("acl-pubsub-default"))
 	s.OnChange("acl-pubsub-default", channels)
-	e.users.SetPassword(s.Get("requirepass"))
-	s.OnChange("requirepass", func(password string) {
-		e.users.SetPassword(password)
+	e.setPasswords(e.users)
+	s.OnChange("requirepass", func(string) {
+		e.setPasswords(e.users)
 		e.limitClients()
+	})
+	s.OnChange("requirepass-alternate", func(string) {
+		if s.Get("requirepass") != "" { // otherwise it would remove the passwords that ACL rules have set
+			e.setPasswords(e.users)
+			e.limitClients()
+		}
 	})
 	for _, line := range s.Directive("rename-command") {
 		if err := e.table.rename(line.Words[0], line.Words[1]); err != nil {
@@ -64,6 +70,19 @@ func (e *Engine) openUsers() error {
 	return err
 }
 
+// setPasswords gives the default user requirepass and requirepass-alternate in one step, so that a password which moves
+// from one setting to the other is never refused.
+func (e *Engine) setPasswords(users *acl.Book) {
+	password, alternate := e.settings.Get("requirepass"), e.settings.Get("requirepass-alternate")
+	if password == "" || alternate == "" {
+		users.SetPassword(password)
+		return
+	}
+	if _, _, _, err := users.Set(acl.DefaultName, [][]byte{[]byte("resetpass"), []byte(">" + password), []byte(">" + alternate)}); err != nil {
+		panic("the default user's passwords: " + hidePassword(err))
+	}
+}
+
 // CheckUser checks the rules of a user as a start would.
 func CheckUser(name string, rules ...string) error {
 	err := acl.NewBook(newTable(families()).forRules()).Define(append([]string{name}, rules...))
@@ -89,7 +108,7 @@ func (e *Engine) userLines() (lines []string) {
 		return nil
 	}
 	plain := acl.NewBook(e.users.Commands())
-	plain.SetPassword(e.settings.Get("requirepass"))
+	e.setPasswords(plain)
 	usual := plain.Default.User().Describe()
 	for _, u := range e.users.Users() {
 		rules := u.Describe()
