@@ -1,0 +1,115 @@
+package main
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/cachesrv/cachesrv/e2e/harness"
+)
+
+// fakeGroup answers the SENTINEL commands of leave. A member's ID is its index.
+type fakeGroup struct {
+	addresses []string
+
+	mu    sync.Mutex
+	flags []string // "": it has left
+	left  []int
+}
+
+func newFakeGroup(t *testing.T, flags ...string) *fakeGroup {
+	g := &fakeGroup{flags: flags}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for self := range flags {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = l.Close() })
+		g.addresses = append(g.addresses, l.Addr().String())
+		harness.Go(func() {
+			for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+				harness.Go(func() { g.serve(self, conn) })
+			}
+		})
+	}
+	return g
+}
+
+func (g *fakeGroup) serve(self int, conn net.Conn) {
+	defer conn.Close()
+	for in := bufio.NewReader(conn); ; {
+		request, err := harness.ReadReply(in)
+		if err != nil {
+			return
+		}
+		if _, err := io.WriteString(conn, g.reply(self, request.Strings()[1])); err != nil {
+			return
+		}
+	}
+}
+
+func (g *fakeGroup) reply(self int, command string) string {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	switch command {
+	case "MYID":
+		return fmt.Sprintf("+%d\r\n", self)
+	case "LEAVE":
+		if g.flags[self] == "master" {
+			g.flags[slices.Index(g.flags, "slave")] = "master"
+		}
+		g.flags[self], g.left = "", append(g.left, self)
+		return "+OK\r\n"
+	}
+	var list []string
+	for i, flags := range g.flags {
+		if command == "SENTINELS" && flags != "" && i != self {
+			flags = "sentinel"
+		} else if command == "SENTINELS" || !strings.HasPrefix(flags, map[string]string{"MASTERS": "master", "REPLICAS": "slave"}[command]) {
+			continue
+		}
+		host, port, _ := net.SplitHostPort(g.addresses[i])
+		list = append(list, harness.Command("name", "g", "ip", host, "port", port, "runid", fmt.Sprint(i), "flags", flags))
+	}
+	return fmt.Sprintf("*%d\r\n%s", len(list), strings.Join(list, ""))
+}
+
+func TestLeave(t *testing.T) {
+	t.Setenv("REDISCLI_AUTH", "")
+	for _, c := range []struct {
+		name        string
+		flags       []string
+		leave, want []int // member 0 is --addr
+		refusal     string
+	}{
+		{"the primary goes last", []string{"slave", "slave", "slave", "slave,disconnected", "master"}, []int{4, 3}, []int{3, 4}, ""},
+		{"a repeated run", []string{"master", "slave", "sentinel", ""}, []int{2, 3}, []int{2}, ""},
+		{"a replica that stays is behind", []string{"slave", "slave,disconnected", "master"}, []int{2}, nil, "is not in sync"},
+		{"no primary", []string{"slave", "slave", "master,s_down,o_down"}, []int{1}, nil, "no primary"},
+		{"only arbiters stay", []string{"sentinel", "slave", "master"}, []int{1, 2}, nil, "no member with data"},
+		{"the member at --addr", []string{"slave", "slave", "master"}, []int{1, 0}, nil, "a member that stays"},
+	} {
+		g := newFakeGroup(t, c.flags...)
+		args := []string{"--addr=" + g.addresses[0], "--timeout=0"}
+		for _, i := range c.leave {
+			args = append(args, g.addresses[i])
+		}
+		command := leaveCommand()
+		command.SetOut(io.Discard)
+		command.SetErr(io.Discard)
+		command.SetArgs(args)
+		err := command.Execute()
+		g.mu.Lock()
+		if (err == nil) != (c.refusal == "") || !strings.Contains(fmt.Sprint(err), c.refusal) || !slices.Equal(g.left, c.want) {
+			t.Errorf("%s: %v have left, want %v; error %v, want %q", c.name, g.left, c.want, err, c.refusal)
+		}
+		g.mu.Unlock()
+	}
+}
