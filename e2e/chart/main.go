@@ -1,6 +1,7 @@
 // Command chart renders the Helm chart as helm template does, looks at it as helm lint does, and holds every object to the schema that Kubernetes has of its kind.
 //
-// Usage: chart DIRECTORY RELEASE VALUES, the values in YAML. It writes the objects, or says what is wrong.
+// Usage: chart DIRECTORY RELEASE VALUES [LIVE], the values in YAML. It writes the objects, or says what is wrong. With
+// LIVE, which are objects in YAML, it renders as helm upgrade does against a cluster that has those objects.
 package main
 
 import (
@@ -41,8 +42,8 @@ func main() {
 }
 
 func run(args []string) error {
-	if len(args) != 3 {
-		return errors.New("usage: chart DIRECTORY RELEASE VALUES")
+	if len(args) != 3 && len(args) != 4 {
+		return errors.New("usage: chart DIRECTORY RELEASE VALUES [LIVE]")
 	}
 	c, err := loader.Load(args[0])
 	if err != nil {
@@ -57,7 +58,12 @@ func run(args []string) error {
 	if err != nil {
 		return err
 	}
-	files, err := engine.Render(c, all)
+	var files map[string]string
+	if len(args) == 4 {
+		files, err = engine.RenderWithClientProvider(c, all, liveObjects(args[3]))
+	} else {
+		files, err = engine.Render(c, all)
+	}
 	if err != nil {
 		return err
 	}

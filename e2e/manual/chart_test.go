@@ -17,8 +17,9 @@ import (
 	"github.com/cachesrv/cachesrv/e2e/harness"
 )
 
-// render gives the objects of the chart, or the reason why there are none.
-type render func(values string) (string, error)
+// render gives the objects of the chart, or the reason why there are none. With live, the objects that a cluster has,
+// it renders as helm upgrade does; without, as helm template does.
+type render func(values string, live ...string) (string, error)
 
 // helm compiles the renderer, which has Helm's libraries in a module of its own.
 func helm(t *testing.T) render {
@@ -28,8 +29,8 @@ func helm(t *testing.T) render {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	return func(values string) (string, error) {
-		out, err := exec.Command(program, filepath.Join(harness.Root(), "cmd/package/chart"), "cache", values).CombinedOutput()
+	return func(values string, live ...string) (string, error) {
+		out, err := exec.Command(program, append([]string{filepath.Join(harness.Root(), "cmd/package/chart"), "cache", values}, live...)...).CombinedOutput()
 		return string(out), err
 	}
 }
@@ -72,6 +73,11 @@ func TestChart(t *testing.T) {
 	}{
 		{"{}", 1, "claim"},
 		{"{settings: {save: [900 1, 60 1000], timeout: 1000000, appendonly: true}}", 1, `timeout: "1000000"`},
+		{"{settings: {save: [1000000, 1]}}", 1, `save: "1000000 1"`},
+		{"{engine: memcached, settings: {slab-growth-factor: 1.5}}", 1, `factor: "1.5"`},
+		{"{settings: null}", 1, "httpGet: {path: /healthz"},
+		{"{settings: {allow-from: [10.0.0.0/8]}}", 1, `allow-from: "10.0.0.0/8 127.0.0.1"`},
+		{"{settings: {protected-mode: true}}", 1, "command: [cachesrv, probe"},
 		{"{storage: {enabled: false}, existingSecret: mine}", 1, "name: mine, key: password"},
 		{"{engine: memcached}", 1, "containerPort: 11211"},
 		{"{engine: memcached, servers: 3, affinity: {nodeAffinity: {}}}", 3, "cluster-nodes: "},
@@ -99,6 +105,10 @@ func TestChart(t *testing.T) {
 	}
 	t.Run("group", func(t *testing.T) { chartedGroup(t, render) })
 	t.Run("cluster", func(t *testing.T) { chartedCluster(t, render) })
+	t.Run("upgrades", func(t *testing.T) { chartUpgrades(t, render) })
+	t.Run("password", func(t *testing.T) { chartedPasswordChange(t, render) })
+	t.Run("scale-in", func(t *testing.T) { chartedScaleIn(t, render) })
+	t.Run("memcached", func(t *testing.T) { chartedMemcached(t, render) })
 }
 
 // pods writes the settings of a chart's pods into a directory of the clone, and gives the beginning of a script that starts them. Each has an address
@@ -124,9 +134,9 @@ ask() { until redis-cli -h 127.0.1.$1 $2 | grep "$3"; do sleep 0.2; done; }
 }
 
 // chart renders one with these values, and writes the settings of its pods into a directory of the clone.
-func (c *clone) chart(t *testing.T, render render, values, name string) string {
+func (c *clone) chart(t *testing.T, render render, values, name string, live ...string) string {
 	t.Helper()
-	out, err := render(values)
+	out, err := render(values, live...)
 	dir := filepath.Join(c.data, name)
 	if err == nil {
 		err = os.Mkdir(dir, 0o700)
@@ -165,11 +175,9 @@ ask 0 "get greeting" hello
 func chartedCluster(t *testing.T, render render) {
 	c := newClone(t)
 	objects := c.chart(t, render, "{servers: 6, shards: 3, password: secret}", "new")
-	_, job, _ := strings.Cut(objects, "args:\n")
-	job, _, _ = strings.Cut(job, "env:")
 	out := c.paste(t, c.pods(t, 6)+`
 for i in 0 1 2 3 4 5; do pod new $i; done
-until bin/cachesrv `+strings.Join(strings.Fields(strings.ReplaceAll(job, "- ", "")), " ")+`; do sleep 0.5; done # as the job is tried again
+until bin/cachesrv `+strings.Join(object(t, objects, "Job").container().Args, " ")+`; do sleep 0.5; done # as the job is tried again
 for i in 0 1 2 3 4 5; do ask $i "cluster info" cluster_state:ok; done
 redis-cli -c -h 127.0.1.0 set greeting hello
 redis-cli -c -h 127.0.1.5 get greeting | grep hello

@@ -21,8 +21,20 @@ settings:
 
 # Password of redis's clients; empty: everybody in the cluster is served. A group needs one.
 password: ""
-# Or a Secret that has it as "password", and for a group a second one as "group-secret".
+# A second password that stays valid during a rotation. When password changes, helm upgrade keeps the old one of a group
+# or a cluster until the next upgrade; set this to keep it longer, or where the chart is rendered by helm template.
+previousPassword: ""
+# Secret of the control port of a group or a cluster. Empty: generated at the installation and kept by upgrades.
+groupSecret: ""
+# Instead of these three, a Secret with the keys "password", "previous-password" (optional) and "group-secret".
 existingSecret: ""
+
+# The value of servers before a scale-in. It confirms that the surplus nodes of a cluster have been removed, and tells
+# helm template, which cannot look it up, which members leave a group.
+previousServers: 0
+
+# How long a rolling update of a group or a cluster waits after a pod is ready. It should cover the TTL of the DNS cache.
+minReadySeconds: 30
 
 # A group is founded by its first server. Set this to true after that: should that server ever lose its disk, it joins again instead of founding another group.
 founded: false

@@ -21,7 +21,7 @@
 {{- fail "storage.enabled: a group and a cluster need storage, since their members keep there what they have agreed on" }}
 {{- end }}
 {{- range $name := list "engine" "port" "bind" "http-port" "group" "group-join" "group-secret" "replica-announce-ip" "cluster-enabled" "cluster-announce-ip" "cluster-nodes" "dir" }}
-{{- if hasKey $top.Values.settings $name }}
+{{- if hasKey ($top.Values.settings | default dict) $name }}
 {{- fail (printf "settings: %s is set by the chart" $name) }}
 {{- end }}
 {{- end }}
@@ -38,7 +38,7 @@ metadata:
   name: {{ include "name" . }}
   labels: {{- include "labels" . | nindent 4 }}
 data:
-  {{- /* Each server has a file of its own, by the name of its pod. */}}
+  {{- /* One file per pod. During an upgrade, pods with the previous image read it too, and refuse unknown settings. */}}
   {{- range $i := until $servers }}
   {{ include "name" $top }}-{{ $i }}.yaml: |
     engine: {{ $top.Values.engine }}
@@ -56,9 +56,12 @@ data:
     cluster-announce-ip: {{ include "host" (dict "top" $top "number" $i) }}
     {{- else if gt $servers 1 }}
     cluster-nodes: {{ join " " $nodes }}
+    {{- if not (hasKey ($top.Values.settings | default dict) "cluster-version") }}
+    {{- /* Old and new pods must report the same version of the list. */}}
+    cluster-version: {{ $top.Release.Revision }}
     {{- end }}
-    {{- range $name, $value := $top.Values.settings }}
-    {{- if kindIs "float64" $value }}{{ $value = $value | int64 }}{{ end }}
-    {{ $name }}: {{ kindIs "slice" $value | ternary (join " " $value) $value | toString | quote }}
+    {{- end }}
+    {{- with include "settings" $top | trim }}
+    {{- . | nindent 4 }}
     {{- end }}
   {{- end }}

@@ -1,3 +1,5 @@
+{{- include "state" . }}
+{{- $replicated := or (include "group" .) (include "cluster" .) }}
 {{- $storage := and (eq .Values.engine "redis") .Values.storage.enabled }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -7,7 +9,10 @@ metadata:
 spec:
   replicas: {{ .Values.servers }}
   serviceName: {{ include "name" . }}-members
-  podManagementPolicy: Parallel
+  podManagementPolicy: Parallel # a member is not ready without a quorum, so the pods must start together
+  {{- if $replicated }}
+  minReadySeconds: {{ hasKey .Values "minReadySeconds" | ternary .Values.minReadySeconds 30 }}
+  {{- end }}
   selector:
     matchLabels: {{- include "selector" . | nindent 6 }}
   template:
@@ -16,7 +21,11 @@ spec:
       annotations:
         prometheus.io/scrape: "true"
         prometheus.io/port: {{ .Values.httpPort | quote }}
-        checksum/settings: {{ include (print $.Template.BasePath "/configmap.yaml") . | sha256sum }}
+        {{- /* Nothing in the pod template may depend on the number of servers, or scaling would restart every pod. */}}
+        checksum/settings: {{ list (include "group" .) (include "cluster" .) (include "settings" .) | toJson | sha256sum }}
+        {{- if and .Values.password (not .Values.existingSecret) }}
+        checksum/secret: {{ list .Release.Namespace .Release.Name .Values.password .Values.state.previousPassword .Values.state.groupSecret | toJson | sha256sum }}
+        {{- end }}
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -36,22 +45,30 @@ spec:
         env:
         - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
         - {name: CACHESRV_CONFIG, value: /etc/cachesrv/$(POD_NAME).yaml}
+        {{- if eq .Values.engine "memcached" }}
+        - {name: CACHESRV_CONFIG_WATCH, value: "yes"} # to follow the list of nodes
+        {{- end }}
         {{- if or .Values.password .Values.existingSecret }}
         {{- range $variable := list "CACHESRV_REQUIREPASS" "CACHESRV_MASTERAUTH" "REDISCLI_AUTH" }}
         - {name: {{ $variable }}, valueFrom: {secretKeyRef: {name: {{ include "secret" $ }}, key: password}}}
         {{- end }}
+        {{- range $variable := list "CACHESRV_REQUIREPASS_ALTERNATE" "CACHESRV_MASTERAUTH_ALTERNATE" }}
+        - {name: {{ $variable }}, valueFrom: {secretKeyRef: {name: {{ include "secret" $ }}, key: previous-password, optional: true}}}
         {{- end }}
-        {{- if or (include "group" .) (include "cluster" .) }}
+        {{- end }}
+        {{- if $replicated }}
         - {name: CACHESRV_GROUP_SECRET, valueFrom: {secretKeyRef: {name: {{ include "secret" . }}, key: group-secret}}}
         {{- end }}
         ports:
         - {name: {{ .Values.engine }}, containerPort: {{ include "port" . }}}
         - {name: http, containerPort: {{ .Values.httpPort }}}
         livenessProbe:
-          httpGet: {path: /healthz, port: http}
+          {{- include "probe" (dict "top" . "path" "/healthz") | nindent 10 }}
+          timeoutSeconds: 6 # /healthz gives a busy server five seconds
           failureThreshold: 6
         readinessProbe:
-          httpGet: {path: /readyz, port: http}
+          {{- include "probe" (dict "top" . "path" "/readyz") | nindent 10 }}
+          timeoutSeconds: 3
           periodSeconds: 5
         resources: {{- toYaml .Values.resources | nindent 10 }}
         securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
@@ -67,7 +84,7 @@ spec:
       {{- end }}
       {{- if .Values.affinity }}
       affinity: {{- toYaml .Values.affinity | nindent 8 }}
-      {{- else if gt (int .Values.servers) 1 }}
+      {{- else }}
       topologySpreadConstraints:
       {{- range $where := list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
       - topologyKey: {{ $where }}
