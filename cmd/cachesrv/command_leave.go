@@ -137,7 +137,12 @@ func (s *scaleIn) removeNext() error {
 		if err != nil {
 			return fmt.Errorf("%w; SENTINEL RESET %s removes members that are down for good", err, s.group)
 		}
-		_, err = link.do("SENTINEL", "LEAVE", s.group)
+		if _, err = link.do("SENTINEL", "LEAVE", s.group); err != nil {
+			// A primary disconnects its clients when it hands its role over. The list of members shows the outcome.
+			if _, closed := link.do("PING"); closed != nil {
+				err = nil
+			}
+		}
 		link.close()
 		if err != nil {
 			return err

@@ -49,7 +49,9 @@ func (g *fakeGroup) serve(self int, conn net.Conn) {
 		if err != nil {
 			return
 		}
-		if _, err := io.WriteString(conn, g.reply(self, request.Strings()[1])); err != nil {
+		words := request.Strings()
+		reply := g.reply(self, words[min(1, len(words)-1)])
+		if _, err := io.WriteString(conn, reply); err != nil || reply == "" {
 			return
 		}
 	}
@@ -62,11 +64,18 @@ func (g *fakeGroup) reply(self int, command string) string {
 	case "MYID":
 		return fmt.Sprintf("+%d\r\n", self)
 	case "LEAVE":
-		if g.flags[self] == "master" {
-			g.flags[slices.Index(g.flags, "slave")] = "master"
+		was := g.flags[self]
+		if was == "slave,refuses" {
+			return "-ERR refused\r\n"
 		}
 		g.flags[self], g.left = "", append(g.left, self)
+		if was == "master" {
+			g.flags[slices.Index(g.flags, "slave")] = "master"
+			return "" // the handover closes the connection
+		}
 		return "+OK\r\n"
+	case "PING":
+		return "+PONG\r\n"
 	}
 	var list []string
 	for i, flags := range g.flags {
@@ -92,6 +101,7 @@ func TestLeave(t *testing.T) {
 		{"the primary goes last", []string{"slave", "slave", "slave", "slave,disconnected", "master"}, []int{4, 3}, []int{3, 4}, ""},
 		{"a repeated run", []string{"master", "slave", "sentinel", ""}, []int{2, 3}, []int{2}, ""},
 		{"a replica that stays is behind", []string{"slave", "slave,disconnected", "master"}, []int{2}, nil, "is not in sync"},
+		{"a refusal", []string{"master", "slave", "slave,refuses"}, []int{2}, nil, "refused"},
 		{"no primary", []string{"slave", "slave", "master,s_down,o_down"}, []int{1}, nil, "no primary"},
 		{"only arbiters stay", []string{"sentinel", "slave", "master"}, []int{1, 2}, nil, "no member with data"},
 		{"the member at --addr", []string{"slave", "slave", "master"}, []int{1, 0}, nil, "a member that stays"},
