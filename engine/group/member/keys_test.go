@@ -40,7 +40,9 @@ func TestMembersWithCertificates(t *testing.T) {
 	r.until("the first server takes writes", func() bool { return r.writer() == 0 })
 	at := control(&group.Member{Host: first.o.Host, Port: first.o.Port})
 
-	stranger := func(keys *Keys) *Member { return &Member{o: Options{Group: "g", Keys: keys}, door: first.door} }
+	stranger := func(keys *Keys) *Member {
+		return &Member{o: Options{Group: "g", Keys: keys, System: first.o.System}, door: first.door}
+	}
 	another, _ := signed(t, foreign, own, testca.Leaf{Name: "stranger"})
 	expired, _ := signed(t, own, own, testca.Leaf{Name: "expired", Expired: true})
 	secret, err := SecretKeys("g", "a secret")
