@@ -139,7 +139,7 @@ func TestSimulation(t *testing.T) {
 		behind     int // the most minutes in a row above the target
 	}{
 		{"constant", simulation{flat, 2}, 10},
-		{"constant, but twice as high from 18 to 20 o'clock", simulation{func(m int, by *rand.Rand) float64 {
+		{"constant, but twice as high from 18:00 to 20:00", simulation{func(m int, by *rand.Rand) float64 {
 			if hour := m % 1440 / 60; hour == 18 || hour == 19 {
 				return 2 * flat(m, by)
 			}
