@@ -23,10 +23,10 @@ var update = flag.Bool("update", false, "write docs/service-actions.md")
 
 // idle are the parameters that change nothing, as type.member, and why.
 var idle = []struct{ member, about string }{
-	{"ModifyReplicationGroupInput.NodeGroupId", "ElastiCache has given it up too"},
-	{"ModifyReplicationGroupInput.ApplyImmediately", "changes are made at once"},
-	{"ModifyCacheClusterInput.ApplyImmediately", "changes are made at once"},
-	{"CreateCacheClusterInput.Tags", "with `ReplicationGroupId`: a node has the tags of its group"},
+	{"ModifyReplicationGroupInput.NodeGroupId", "Deprecated in ElastiCache"},
+	{"ModifyReplicationGroupInput.ApplyImmediately", "Changes always apply immediately"},
+	{"ModifyCacheClusterInput.ApplyImmediately", "Changes always apply immediately"},
+	{"CreateCacheClusterInput.Tags", "With `ReplicationGroupId`, the node inherits the tags of its group"},
 }
 
 // refusedWhole are parts that are refused without a look at what they hold.
@@ -40,29 +40,30 @@ func reference(t *testing.T) string {
 	table, server := (*Service)(nil).Actions(), api.NewServer(nil, api.Options{})
 	answers := map[string][]string{}
 	for _, a := range api.ElastiCache.Actions {
-		answer := "works"
+		answer := "Supported"
 		if _, ok := table[a.Name]; !ok {
-			answer = "none: there are no such things here"
+			answer = "Returns an empty list"
 			if _, err := server.Do(t.Context(), "", a.Name, nil); err != nil {
-				answer = "an error that says so"
+				answer = "Not implemented"
 			}
-			if a.Absent != (answer == "an error that says so") {
+			if a.Absent != (answer == "Not implemented") {
 				t.Errorf("%s: its types are of no use, or are missing", a.Name)
 			}
 		}
 		answers[answer] = append(answers[answer], a.Name)
 	}
-	order := []string{"works", "none: there are no such things here", "an error that says so"}
+	order := []string{"Supported", "Returns an empty list", "Not implemented"}
 	var b strings.Builder
-	fmt.Fprintf(&b, "# Actions of the service\n\nThis page is generated. Of the %d actions that the service knows, %d work, %d truly answer with an empty list, and %d answer with the error `NotImplemented`.\n",
+	fmt.Fprintf(&b, "# Service actions\n\nThe [service](service.md) recognizes %d API actions. It supports %d, returns an empty list for %d that describe resources\n"+
+		"it does not have, and fails %d with the error `NotImplemented`. This page is generated; do not edit it.\n",
 		len(api.ElastiCache.Actions), len(answers[order[0]]), len(answers[order[1]]), len(answers[order[2]]))
-	b.WriteString("\n| action | answer |\n|---|---|\n")
+	b.WriteString("\n| Action | Status |\n|---|---|\n")
 	for _, answer := range order {
 		for _, name := range answers[answer] {
 			fmt.Fprintf(&b, "| %s | %s |\n", name, answer)
 		}
 	}
-	b.WriteString("\n## Parameters without effect\n\nAll others work, or are refused with an error that names them.\n\n| action | parameter | why |\n|---|---|---|\n")
+	b.WriteString("\n## Parameters without effect\n\nThese parameters are accepted and ignored. Any other parameter is either supported or rejected with an error that names it.\n\n| Action | Parameter | Reason |\n|---|---|---|\n")
 	for _, p := range idle {
 		action, member, _ := strings.Cut(p.member, "Input.")
 		fmt.Fprintf(&b, "| %s | `%s` | %s |\n", action, member, p.about)

@@ -22,12 +22,13 @@ func TestReference(t *testing.T) {
 // reference is the text of docs/commands-redis.md.
 func (t *table) reference() string {
 	var b strings.Builder
-	b.WriteString("# Commands of the Redis personality\n\nGenerated from the command table; a test keeps it current.\n")
+	b.WriteString("# Redis commands\n\nThis page lists every command of the Redis engine. \"Since\" is the Redis or Valkey version that introduced the command.\n" +
+		"See [compatibility](coming-from.md#compatibility) for unsupported commands. The page is generated; do not edit it.\n")
 	group := ""
 	for _, cmd := range t.byGroup() {
 		if cmd.group != group {
 			group = cmd.group
-			b.WriteString("\n## " + upper(group[:1]) + group[1:] + "\n\n| command | since | what it does | cost |\n|---|---|---|---|\n")
+			b.WriteString("\n## " + upper(group[:1]) + group[1:] + "\n\n| Command | Since | Description | Complexity |\n|---|---|---|---|\n")
 		}
 		if cmd.run != nil {
 			t.referenceLine(&b, cmd)
