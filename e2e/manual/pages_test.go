@@ -14,6 +14,7 @@ import (
 
 // pages are run, and this is what each has to show. Blocks marked sh and python are; those marked bash need another machine, a compiler, or minutes.
 var pages = map[string][]string{
+	"README.md":             {"\nOK\n"},
 	"docs/running.md":       {"\nhello\n", "'name': 'Kettle'", "b'<html></html>'", "\nCONFIG cluster 0 "},
 	"docs/persistence.md":   {"\nhello\n", "\neverysec\n", ": ok"},
 	"docs/security.md":      {"\nNOPERM ", "\nCLIENT_ERROR unauthenticated", "\nSTORED", "\nPONG\n", ": ok"},
