@@ -72,7 +72,7 @@ func TestR24Sandbox(t *testing.T) {
 
 // TestR25Bombs: every builtin that can make much of little, deep of flat, or long of short. Each ends, within its quota of memory.
 func TestR25Bombs(t *testing.T) {
-	s := harness.Redis(t, "--busy-reply-threshold=300")
+	s := harness.Redis(t, "--busy-reply-threshold=300", "--script-memory-limit=256mb")
 	c, killer := s.Dial(t), s.Dial(t)
 	c.Do("EVAL", "return 1", "0")
 	for _, script := range []string{

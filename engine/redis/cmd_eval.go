@@ -90,11 +90,15 @@ func cmdEVALSHA(c *client) error {
 	if sc == nil {
 		return errNoScript
 	}
-	return c.eval(sc, keys, args)
+	code, err := c.e.scripts.cache.compiled(sc)
+	if err != nil {
+		return err
+	}
+	return c.eval(code, keys, args)
 }
 
 // eval runs a script.
-func (c *client) eval(sc *cachedScript, keys, args [][]byte) error {
+func (c *client) eval(sc *script.Script, keys, args [][]byte) error {
 	flags, declared := sc.Flags, sc.Flags.Declared()
 	readOnly := c.cmd.flags&readonly != 0
 	oom, err := c.mayRun(flags, declared)
@@ -104,7 +108,7 @@ func (c *client) eval(sc *cachedScript, keys, args [][]byte) error {
 	r := c.e.scripts.runner(script.ForScripts, c.w.Serial)
 	r.begin(c, sc.SHA)
 	defer r.end()
-	r.text = sc.Script
+	r.text = sc
 	r.readOnly = readOnly || flags&script.NoWrites != 0
 	r.keepTo(c.keys, declared && flags&script.AllowCrossSlot == 0)
 	r.oom, r.allowOOM = oom, flags&script.AllowOOM != 0

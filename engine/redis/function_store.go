@@ -16,8 +16,9 @@ import (
 
 // functionStore is read without a lock: whoever changes it makes a new librarySet.
 type functionStore struct {
-	mu  sync.Mutex // of whoever changes it
-	set atomic.Pointer[librarySet]
+	mu     sync.Mutex // of whoever changes it
+	set    atomic.Pointer[librarySet]
+	charge func(bytes int64) // counts memory against maxmemory
 }
 
 // librarySet is one state of all libraries. It is never changed.
@@ -129,6 +130,9 @@ func (l *librarySet) bytes() (n int) {
 	return n
 }
 
+// size is what the libraries count against maxmemory.
+func (l *librarySet) size() int64 { return int64(l.bytes() + l.functions()*functionBytes) }
+
 // compile makes a library of a text. It runs the text, in an interpreter that has no host.
 func (s *scripting) compile(source string) (*script.Library, error) {
 	r := s.runner(script.ForFunctions, 0)
@@ -152,6 +156,7 @@ func (s *functionStore) change(f func(*librarySet) (*librarySet, error)) error {
 	defer s.mu.Unlock()
 	set, err := f(s.load())
 	if err == nil {
+		s.charge(set.size() - s.load().size())
 		s.set.Store(set)
 	}
 	return err

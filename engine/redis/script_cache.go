@@ -1,8 +1,9 @@
-// The script cache: compiled scripts by text and by digest.
+// The script cache: scripts by digest, and their compiled code by text.
 
 package redis
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 	"unsafe"
@@ -12,50 +13,101 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/script"
 )
 
-// How many scripts that came with EVAL are kept, and bytes of their texts: clients that build texts must not fill the memory. Those of
-// SCRIPT LOAD stay until SCRIPT FLUSH.
+// Clients that generate script texts must not fill the memory. Scripts that came with EVAL are evicted beyond a count or
+// a size. Those of SCRIPT LOAD stay until SCRIPT FLUSH, but only as text: their code is evicted, and compiled again on use.
 const (
 	maxEvalScripts = 500
-	maxEvalBytes   = 32 << 20
+	maxEvalBytes   = 32 << 20 // of texts
+	maxLoadedCode  = 8 << 20  // see codeBytes; the code of maxEvalScripts scripts is kept whatever its size
 )
 
-// scriptCache is shared by all loops. Reading takes no lock; mu guards the order of eviction and the sums.
+// cacheEntryBytes is what a cached script takes besides its text and code.
+const cacheEntryBytes = 176
+
+// codeBytes estimates the compiled size of n scripts whose texts have the given total length.
+func codeBytes(n, texts int) int { return n<<10 + 2*texts }
+
+// scriptCache is shared by all loops. Lookups take no lock; mu guards changes.
 type scriptCache struct {
 	bySHA  *xsync.MapOf[string, *cachedScript]
-	byText *xsync.MapOf[string, *cachedScript]
+	byText *xsync.MapOf[string, *cachedScript] // only those that have code
 	keys   script.KeyPositions
+	charge func(bytes int64) // counts memory against maxmemory
 
-	mu      sync.Mutex
-	order   []*cachedScript // evictable ones, oldest first
-	bytes   int             // of their texts
-	all     int             // of all texts
-	evicted atomic.Int64
+	mu        sync.Mutex
+	evaluated scriptQueue // scripts that came with EVAL alone
+	loaded    scriptQueue // scripts of SCRIPT LOAD that have code
+	all       int         // bytes of all texts
+	evicted   atomic.Int64
 }
 
 type cachedScript struct {
-	*script.Script
-	used   atomic.Bool // since it was last passed over
-	pinned bool        // by SCRIPT LOAD; under mu
-	kept   bool        // under mu: still in the cache
+	SHA, Source string
+	Flags       script.Flags
+	pinned      bool                          // by SCRIPT LOAD; under mu
+	used        atomic.Bool                   // since eviction last passed over it
+	code        atomic.Pointer[script.Script] // nil once evicted
 }
 
-func newScriptCache(keys script.KeyPositions) *scriptCache {
+func (sc *cachedScript) markUsed() {
+	if !sc.used.Load() {
+		sc.used.Store(true)
+	}
+}
+
+// scriptQueue is an eviction order, oldest first.
+type scriptQueue struct {
+	list  []*cachedScript
+	bytes int // of their texts
+}
+
+func (q *scriptQueue) push(sc *cachedScript) {
+	q.list = append(q.list, sc)
+	q.bytes += len(sc.Source)
+}
+
+func (q *scriptQueue) remove(sc *cachedScript) {
+	if i := slices.Index(q.list, sc); i >= 0 {
+		q.list = slices.Delete(q.list, i, i+1)
+		q.bytes -= len(sc.Source)
+	}
+}
+
+// popVictim removes the oldest script other than newest. One that was used since the last pass gets a second chance.
+func (q *scriptQueue) popVictim(newest *cachedScript) *cachedScript {
+	for {
+		old := q.list[0]
+		q.list[0], q.list = nil, q.list[1:]
+		if old != newest && !old.used.Swap(false) {
+			q.bytes -= len(old.Source)
+			return old
+		}
+		q.list = append(q.list, old)
+	}
+}
+
+func newScriptCache(keys script.KeyPositions, charge func(int64)) *scriptCache {
 	return &scriptCache{
-		bySHA: xsync.NewMapOf[string, *cachedScript](), byText: xsync.NewMapOf[string, *cachedScript](), keys: keys,
+		bySHA: xsync.NewMapOf[string, *cachedScript](), byText: xsync.NewMapOf[string, *cachedScript](), keys: keys, charge: charge,
 	}
 }
 
 // text finds or compiles a script. The text is copied if it is new.
-func (s *scriptCache) text(text []byte, pin bool) (*cachedScript, error) {
-	if len(text) > 0 && !pin {
-		if sc, ok := s.byText.Load(unsafe.String(&text[0], len(text))); ok {
-			if !sc.used.Load() {
-				sc.used.Store(true)
+func (s *scriptCache) text(text []byte, pin bool) (*script.Script, error) {
+	if sc, ok := s.byText.Load(unsafe.String(unsafe.SliceData(text), len(text))); ok {
+		if code := sc.code.Load(); code != nil {
+			sc.markUsed()
+			if pin {
+				return s.add(code, true), nil
 			}
-			return sc, nil
+			return code, nil
 		}
 	}
-	return s.add(string(text), pin)
+	code, err := script.Compile(string(text), s.keys)
+	if err != nil {
+		return nil, replyError(err.Error())
+	}
+	return s.add(code, pin), nil
 }
 
 // find looks a digest up, in any case.
@@ -74,77 +126,85 @@ func (s *scriptCache) find(sha []byte) *cachedScript {
 	if !ok {
 		return nil
 	}
-	if !sc.used.Load() {
-		sc.used.Store(true)
-	}
+	sc.markUsed()
 	return sc
 }
 
-func (s *scriptCache) add(text string, pin bool) (*cachedScript, error) {
-	s.mu.Lock()
-	sc, ok := s.byText.Load(text)
-	s.mu.Unlock()
-	if !ok {
-		compiled, err := script.Compile(text, s.keys)
-		if err != nil {
-			return nil, replyError(err.Error())
-		}
-		sc = &cachedScript{Script: compiled}
+// compiled returns the code of a script that find has returned, compiling it again if it was evicted.
+func (s *scriptCache) compiled(sc *cachedScript) (*script.Script, error) {
+	if code := sc.code.Load(); code != nil {
+		return code, nil
+	}
+	code, err := script.Compile(sc.Source, s.keys)
+	if err != nil {
+		return nil, replyError(err.Error())
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if other, ok := s.byText.Load(text); ok {
-		sc = other
+	if now, _ := s.bySHA.Load(sc.SHA); now != sc { // flushed or evicted meanwhile
+		return code, nil
 	}
-	if !sc.kept {
-		sc.kept = true
-		s.all += len(text)
-		s.byText.Store(sc.Source, sc)
+	return s.keepCode(sc, code), nil
+}
+
+// add caches a compiled script, and returns the code that the cache holds for its text.
+func (s *scriptCache) add(code *script.Script, pin bool) *script.Script {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	sc, ok := s.bySHA.Load(code.SHA)
+	switch {
+	case !ok:
+		sc = &cachedScript{SHA: code.SHA, Source: code.Source, Flags: code.Flags, pinned: pin}
 		s.bySHA.Store(sc.SHA, sc)
-		if !pin {
-			s.order = append(s.order, sc)
-			s.bytes += len(text)
-			s.trim(sc)
-		}
+		s.all += len(sc.Source)
+		s.charge(int64(len(sc.Source) + cacheEntryBytes))
+	case sc.Source != code.Source: // a SHA-1 collision: the digest keeps its first meaning
+		return code
+	case pin && !sc.pinned:
+		sc.pinned = true
+		s.evaluated.remove(sc)
+		s.enqueue(sc)
 	}
-	if pin && !sc.pinned {
-		s.unqueue(sc)
-	}
-	sc.pinned = sc.pinned || pin
-	return sc, nil
+	return s.keepCode(sc, code)
 }
 
-// unqueue takes a script out of the order of eviction, if it is there.
-func (s *scriptCache) unqueue(sc *cachedScript) {
-	for i, o := range s.order {
-		if o == sc {
-			s.order = append(s.order[:i], s.order[i+1:]...)
-			s.bytes -= len(sc.Source)
-			return
-		}
+// keepCode gives a cached script its code, unless it has some. mu is held.
+func (s *scriptCache) keepCode(sc *cachedScript, code *script.Script) *script.Script {
+	if kept := sc.code.Load(); kept != nil {
+		return kept
 	}
+	sc.code.Store(code)
+	s.byText.Store(sc.Source, sc)
+	s.enqueue(sc)
+	return code
 }
 
-// trim evicts the oldest; one that was used since gets another round.
-func (s *scriptCache) trim(newest *cachedScript) {
-	for len(s.order) > maxEvalScripts || s.bytes > maxEvalBytes && len(s.order) > 1 {
-		old := s.order[0]
-		s.order = s.order[1:]
-		if old == newest || old.used.Swap(false) {
-			s.order = append(s.order, old)
-			continue
+// enqueue puts a script that has code into its queue, and evicts what no longer fits. mu is held.
+func (s *scriptCache) enqueue(sc *cachedScript) {
+	if q := &s.loaded; sc.pinned {
+		for q.push(sc); len(q.list) > maxEvalScripts && codeBytes(len(q.list), q.bytes) > maxLoadedCode; {
+			s.dropCode(q.popVictim(sc))
 		}
-		s.bytes -= len(old.Source)
-		s.drop(old)
+		return
+	}
+	q := &s.evaluated
+	for q.push(sc); len(q.list) > maxEvalScripts || q.bytes > maxEvalBytes && len(q.list) > 1; {
+		s.drop(q.popVictim(sc))
 		s.evicted.Add(1)
 	}
 }
 
+func (s *scriptCache) dropCode(sc *cachedScript) {
+	if sc.code.Swap(nil) != nil {
+		s.byText.Delete(sc.Source)
+	}
+}
+
 func (s *scriptCache) drop(sc *cachedScript) {
-	sc.kept = false
-	s.all -= len(sc.Source)
-	s.byText.Delete(sc.Source)
+	s.dropCode(sc)
 	s.bySHA.Delete(sc.SHA)
+	s.all -= len(sc.Source)
+	s.charge(-int64(len(sc.Source) + cacheEntryBytes))
 }
 
 // flush forgets all scripts.
@@ -155,7 +215,7 @@ func (s *scriptCache) flush() {
 		s.drop(sc)
 		return true
 	})
-	s.order, s.bytes = nil, 0
+	s.evaluated, s.loaded = scriptQueue{}, scriptQueue{}
 }
 
 // sums are the number of scripts and the bytes of their texts.
@@ -163,4 +223,11 @@ func (s *scriptCache) sums() (n, bytes int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.bySHA.Size(), s.all
+}
+
+// codeSize estimates the bytes of all compiled code.
+func (s *scriptCache) codeSize() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return codeBytes(len(s.evaluated.list)+len(s.loaded.list), s.evaluated.bytes+s.loaded.bytes)
 }

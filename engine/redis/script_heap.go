@@ -1,4 +1,4 @@
-// The garbage collector's pace while there are scripts.
+// The garbage collector's pace while there are scripts or large transactions.
 
 package redis
 
@@ -8,21 +8,27 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"sync"
+	"sync/atomic"
+
+	"github.com/cachesrv/cachesrv/engine"
 )
 
 // Scripts leave garbage all the time, and a server has only some 3 MB on the heap beside it: at Go's usual pace these would be marked again for every 3 MB of garbage,
 // which took a tenth of the CPU time of BullMQ's scripts. So from the first script on, a heap that holds less than smallHeap may grow fourfold. A larger one
-// keeps Go's pace.
+// keeps Go's pace, except for the part that is cached scripts and queued transactions: with room for as much garbage again, they would take twice
+// the memory that maxmemory charges for them.
 const (
 	smallHeap   = 5 << 20
 	smallGrowth = 300 // percent
 	usualGrowth = 100
+	leastGrowth = 20
 )
 
-// heapPace is the process's. It is changed by the first script, then by the goroutine of finalizers.
+// heapPace is the process's. growth is changed by the first script, then by the goroutine of finalizers.
 var heapPace struct {
-	once   sync.Once
-	growth int
+	once     sync.Once
+	growth   int
+	retained atomic.Int64 // bytes of cached scripts, functions and large transactions
 }
 
 // paceHeap begins to watch the heap, unless whoever started the program has chosen a pace.
@@ -35,17 +41,30 @@ func paceHeap() {
 	})
 }
 
+// retainHeap declares n more bytes of the heap (fewer, if negative) as long-lived.
+func retainHeap(n int64) {
+	heapPace.retained.Add(n)
+	paceHeap()
+}
+
+// releaseHeap returns the memory of a large script or transaction to the system. An idle server would keep it for minutes.
+func (e *Engine) releaseHeap() { engine.Go("release memory", e.log, debug.FreeOSMemory) }
+
+// heapGrowthFor is the GC percentage for a heap with so many live bytes, of which some are long-lived.
+func heapGrowthFor(live, retained int64) int {
+	if live < smallHeap {
+		return smallGrowth
+	}
+	return max(int(usualGrowth*(live-retained)/live), leastGrowth)
+}
+
 // unused is an object that nobody refers to, so its finalizer runs after the next collection.
 type unused [64]byte
 
 func collected(*unused) {
 	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	metrics.Read(sample)
-	growth := usualGrowth
-	if sample[0].Value.Uint64() < smallHeap {
-		growth = smallGrowth
-	}
-	if growth != heapPace.growth {
+	if growth := heapGrowthFor(int64(sample[0].Value.Uint64()), heapPace.retained.Load()); growth != heapPace.growth {
 		heapPace.growth = growth
 		debug.SetGCPercent(growth)
 	}

@@ -41,6 +41,7 @@ type runner struct {
 	first    [][]byte // copy of the first record, until there is a second
 	firstDB  int
 	written  atomic.Bool
+	extended bool   // it has outgrown its initial memory limit
 	counted  string // the latest error of its commands, which is in the statistics already
 
 	// For the list of running scripts, under mu.
@@ -59,6 +60,7 @@ func (r *runner) begin(c *client, name string) {
 	if r.written.Load() {
 		r.written.Store(false)
 	}
+	r.call.Limits.Memory = r.initialLimit()
 	r.call.V3, r.call.Began = c.v3, c.run.start
 	if c.run.start == 0 { // nobody times what an applier runs
 		r.call.Began = r.e.clock()
@@ -71,6 +73,10 @@ func (r *runner) end() {
 		r.scripting.ended(r)
 	}
 	r.agent.end()
+	if r.extended {
+		r.extended = false
+		r.e.releaseHeap()
+	}
 	if r.c.counts && r.oneSlot {
 		r.c.ranIn = r.slot
 	}
@@ -95,9 +101,6 @@ func (r *runner) Late() {
 
 // Clock implements script.Host.
 func (r *runner) Clock() time.Duration { return r.e.clock() }
-
-// Kept implements script.Host.
-func (r *runner) Kept() int64 { return r.c.tx.Grouped() }
 
 // Call runs a command of the script.
 func (r *runner) Call(args [][]byte) (reply []byte, now time.Duration) {

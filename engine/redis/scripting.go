@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	scriptMemory = 256 << 20 // bytes by which one script may make the heap grow
+	scriptMemory = 256 << 20 // bytes of heap that a script gets without a check for free memory, and a library for loading
 	keepStates   = 16        // interpreters of each kind that wait for work
 )
 
@@ -22,6 +22,8 @@ type scripting struct {
 	cache     *scriptCache
 	functions functionStore
 	threshold *config.Value // busy-reply-threshold
+	limit     *config.Value // script-memory-limit
+	spare     func() int64  // see spareMemory
 	idle      [2]atRest
 	states    [2]atomic.Int64 // interpreters that there are
 
@@ -32,7 +34,9 @@ type scripting struct {
 
 func newScripting(e *Engine) *scripting {
 	s := &scripting{e: e, threshold: e.settings.Value("busy-reply-threshold")}
-	s.cache = newScriptCache(e.keyPositions)
+	s.limit, s.spare = e.settings.Value("script-memory-limit"), spareMemory
+	s.cache = newScriptCache(e.keyPositions, s.charge)
+	s.functions.charge = s.charge
 	return s
 }
 
@@ -70,7 +74,7 @@ func (s *scripting) runner(k script.Kind, serial int) *runner {
 		paceHeap()
 		s.states[k].Add(1)
 		r = &runner{scripting: s, kind: k, state: script.NewState(k, scriptVersion), agent: new(agent)}
-		r.call.Host, r.call.Limits = r, script.Limits{Memory: scriptMemory, Slow: r}
+		r.call.Host, r.call.Limits = r, script.Limits{Slow: r, Budget: r}
 	}
 	r.serial = serial
 	return r
@@ -192,10 +196,10 @@ func (s *scripting) current() (name string, words [][]byte, ran time.Duration) {
 	return "", nil, 0
 }
 
-// What an interpreter takes, and a script or function beside its text, about.
+// What an interpreter takes, and a function beside its text, about.
 const (
-	stateBytes  = 48 << 10
-	scriptBytes = 4 << 10
+	stateBytes    = 48 << 10
+	functionBytes = 1 << 10
 )
 
 // figures are what INFO tells of scripts and functions.
@@ -204,7 +208,8 @@ func (s *scripting) figures() (f scriptFigures) {
 	set := s.functions.load()
 	f.cached, f.functions, f.libraries = n, set.functions(), len(set.libs)
 	f.evalVM, f.functionVM = stateBytes*s.states[script.ForScripts].Load(), stateBytes*s.states[script.ForFunctions].Load()
-	f.evalTexts, f.functionTexts = int64(texts+n*scriptBytes), int64(set.bytes()+f.functions*scriptBytes)
+	f.evalTexts, f.functionTexts = int64(texts+n*cacheEntryBytes), set.size()
+	f.evalVM += int64(s.cache.codeSize())
 	f.evicted = s.cache.evicted.Load()
 	return f
 }

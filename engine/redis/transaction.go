@@ -20,7 +20,8 @@ type transaction struct {
 	recorded bool     // the journal has got MULTI
 	db       int      // the one in which the next request will be run
 	held     int      // bytes the client is charged with
-	roams    bool     // some request looks beyond its keys
+	retained int      // of them, those declared with retainHeap
+	roams    bool     // it needs the store to itself: some request looks beyond its keys, or there are manyRequests
 	keys     []core.Key
 	after    []func() // to be done when it has left its locks
 }
@@ -38,6 +39,9 @@ const (
 	keepQueue  = 64
 )
 
+// manyRequests is the size from which a transaction would lock nearly every shard, so that listing its keys only costs memory.
+const manyRequests = 1 << 15
+
 // queue copies a request for EXEC. If an overdue script holds its keys it is refused, as outside of a transaction.
 func (c *client) queue(cmd *command) error {
 	t := c.multi
@@ -52,6 +56,7 @@ func (c *client) queue(cmd *command) error {
 		t.busy = true
 		return c.e.scripts.busyError()
 	}
+	t.words, t.requests = growQueue(t.words, len(c.args)), growQueue(t.requests, 1)
 	for _, a := range c.args {
 		if cap(t.chunk)-len(t.chunk) < len(a) {
 			t.chunk = make([]byte, 0, max(min(2*cap(t.chunk), mostChunk), firstChunk, len(a)))
@@ -63,7 +68,7 @@ func (c *client) queue(cmd *command) error {
 	}
 	t.requests = append(t.requests, queued{cmd, len(c.args)})
 	t.hold(c, len(c.args)*wordBytes+queuedBytes)
-	if cmd.wide(c.args) {
+	if cmd.wide(c.args) || len(t.requests) > manyRequests && !c.e.cluster.on { // a slot migration needs the keys
 		t.roams = true
 	}
 	if cmd.name == "select" {
@@ -74,6 +79,17 @@ func (c *client) queue(cmd *command) error {
 	c.public.queued.Add(1)
 	c.status("QUEUED")
 	return nil
+}
+
+// growQueue makes room for n more elements. Past a few hundred, append grows by a quarter and leaves four times the
+// final size behind as garbage; this leaves a third of it, and the unused capacity is not resident until it is written.
+func growQueue[E any](list []E, n int) []E {
+	const mostAdded = 4 << 20
+	if cap(list)-len(list) >= n || len(list) < 4*keepQueue {
+		return list
+	}
+	added := max(min(3*len(list), mostAdded), len(list)/4, n)
+	return append(make([]E, 0, len(list)+added), list...)
 }
 
 // keptWaiting tells whether the current request would have to wait: for its keys, or, if it needs more than these, for anything that is locked for long.
@@ -95,7 +111,16 @@ const (
 func (t *transaction) hold(c *client, n int) {
 	t.held += n
 	c.hold(n)
+	if t.held-t.retained >= retainStep {
+		retainHeap(int64(t.held - t.retained))
+		t.retained = t.held
+	}
 }
+
+const (
+	retainStep  = 1 << 20  // smaller transactions do not touch the process-wide counter
+	releaseFrom = 16 << 20 // a transaction this large is worth a garbage collection at its end
+)
 
 // wide tells that a request may look at keys that it does not name, so that locking its keys is not enough.
 func (cmd *command) wide(args [][]byte) bool {
@@ -125,7 +150,15 @@ func (c *client) discard() {
 		c.multi = nil
 		c.public.queued.Store(0)
 		c.hold(-t.held)
-		t.held = 0
+		if t.retained > 0 {
+			retainHeap(-int64(t.retained))
+		}
+		if t.held >= releaseFrom {
+			t.requests, t.words, t.keys = nil, nil, nil // the caller may still refer to t
+			c.e.releaseHeap()
+			return
+		}
+		t.held, t.retained = 0, 0
 		if cap(t.requests) <= keepQueue && cap(t.words) <= 4*keepQueue && cap(t.chunk) <= keepChunk {
 			clear(t.words)
 			clear(t.keys)
@@ -207,7 +240,7 @@ func (t *transaction) run(c *client) error {
 
 // lock locks all keys of the requests and the watched ones; errHeld: nothing is locked.
 func (t *transaction) lock(c *client) error {
-	t.keys = t.keys[:0]
+	t.keys = slices.Grow(t.keys[:0], len(t.requests)) // most requests have one key
 	t.addKeys(c, write)
 	changed := len(t.keys)
 	t.addKeys(c, 0)
@@ -239,6 +272,7 @@ func (t *transaction) runLocked(c *client) {
 		c.nullArray()
 		return
 	}
+	c.w.Out = slices.Grow(c.w.Out, 8*len(t.requests)) // a short reply each
 	c.array(len(t.requests))
 	outer, exec, began := c.args, c.cmd, c.run.start
 	c.run.start = c.e.clock() // waiting for the locks is EXEC's

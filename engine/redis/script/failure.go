@@ -30,7 +30,7 @@ func (s *State) failureOf(err *lua.Error) *failure {
 		f.text = "ERR " + err.Value.String()
 	}
 	if s.quota.why != 0 {
-		f.text = "ERR " + stopTexts[s.quota.why]
+		f.text = "ERR " + s.quota.reason()
 	}
 	return f
 }

@@ -20,6 +20,9 @@ type funcs map[string]lua.GoFunction
 // redisAlias is Valkey's name for the library redis: server.call is redis.call.
 const redisAlias = "server"
 
+// serverName is server.SERVER_NAME, which Valkey added. It is the name that HELLO reports.
+const serverName = "redis"
+
 // isGlobal reports a name that _G has in some State.
 func isGlobal(name string) bool { _, ok := globalNames()[name]; return ok }
 
@@ -111,6 +114,7 @@ func (s *State) constants(lib string, v Version) map[string]lua.Value {
 		return map[string]lua.Value{"pi": num(math.Pi), "huge": num(math.Inf(1))}
 	case "cjson":
 		s.null = lua.NewUserdata()
+		s.arrayMeta = readonly(map[string]lua.Value{jsonArrayMark: lua.True})
 		return map[string]lua.Value{"_NAME": str("cjson"), "_VERSION": str("2.1.0"), "null": s.null}
 	case "cmsgpack":
 		return map[string]lua.Value{
@@ -122,6 +126,7 @@ func (s *State) constants(lib string, v Version) map[string]lua.Value {
 			"LOG_DEBUG": num(0), "LOG_VERBOSE": num(1), "LOG_NOTICE": num(2), "LOG_WARNING": num(3),
 			"REPL_NONE": num(0), "REPL_AOF": num(1), "REPL_SLAVE": num(2), "REPL_REPLICA": num(2), "REPL_ALL": num(3),
 			"REDIS_VERSION": str(v.Text), "REDIS_VERSION_NUM": num(v.Number),
+			"SERVER_NAME": str(serverName),
 		}
 	}
 	return map[string]lua.Value{}

@@ -116,6 +116,9 @@ func (r *jsonReader) object(depth int) lua.Value {
 
 func (r *jsonReader) array(depth int) lua.Value {
 	t := lua.NewTable(0, 0)
+	if r.s.json.markArrays {
+		t.SetMeta(r.s.arrayMeta)
+	}
 	if r.next(); r.tok == jArrEnd {
 		return t.Value()
 	}

@@ -20,7 +20,11 @@ type jsonConfig struct {
 	encodeInvalid         byte // 0 refuse, 1 as they are, 2 null
 	decodeInvalid         bool
 	keepBuffer            bool
+	markArrays            bool // decode gives arrays a metatable, so that an empty one is encoded as [] again
 }
+
+// jsonArrayMark is the metatable field that makes encode treat a table as an array.
+const jsonArrayMark = "__is_cjson_array"
 
 var usualJSON = jsonConfig{sparseRatio: 2, sparseAt: 10, encodeDepth: 1000, decodeDepth: 1000, precision: 14, decodeInvalid: true, keepBuffer: true}
 
@@ -60,6 +64,12 @@ func (s *State) jsonLib() funcs {
 			return L.Return(lua.Bool(s.json.encodeInvalid == 1))
 		},
 		"decode_invalid_numbers": func(L *lua.Thread) int { return jsonBool(L, 1, &s.json.decodeInvalid) },
+		"decode_array_with_array_mt": func(L *lua.Thread) int {
+			if L.Args() > 1 {
+				argError(L, 2, "found too many arguments")
+			}
+			return jsonBool(L, 1, &s.json.markArrays)
+		},
 	}
 }
 
@@ -157,7 +167,9 @@ func (w *jsonWriter) value(v lua.Value, depth int) {
 			w.L.Errorf("Cannot serialise, excessive nesting (%d)", depth)
 		}
 		t := v.Table()
-		if n := w.arrayLen(t); n > 0 {
+		if meta := t.Meta(); meta != nil && meta.GetText(jsonArrayMark).Truth() {
+			w.array(t, t.Len(), depth)
+		} else if n := w.arrayLen(t); n > 0 {
 			w.array(t, n, depth)
 		} else {
 			w.object(t, depth)

@@ -3,7 +3,7 @@
 package script
 
 import (
-	"runtime"
+	"runtime/debug"
 	"runtime/metrics"
 	"sync/atomic"
 	"time"
@@ -17,6 +17,13 @@ type Limits struct {
 	Steps  int64         // jumps back and calls
 	Time   time.Duration // a deadline, for tests: the server waits until somebody kills the script
 	Slow   Slow          // told once when the run takes longer than a millisecond, nil: nobody is
+	Budget Budget        // asked when the script needs more than Memory; nil: it gets no more
+}
+
+// Budget decides whether a script may outgrow its memory limit. It is called on the script's thread.
+type Budget interface {
+	// Extend returns a new limit of at least held+more bytes, or the reason why there is none.
+	Extend(held, more int64) (limit int64, refusal error)
 }
 
 // Slow is told that a script runs for a while, on the script's thread.
@@ -56,7 +63,9 @@ type quota struct {
 	looked time.Duration // after began
 	base   int64         // bytes of the heap at the first look
 	owed   int64         // announced since the last look
+	late   bool          // Slow has been notified
 	why    int           // set once: the script must end
+	denied error         // with stopMemory: the budget's reason, if there is a budget
 	killed atomic.Bool
 	sample [1]metrics.Sample
 }
@@ -64,6 +73,7 @@ type quota struct {
 func (q *quota) start(c *Call) {
 	q.limits, q.host, q.began = c.Limits, c.Host, c.Began
 	q.steps, q.ran, q.looked, q.base, q.owed, q.why = 0, 0, 0, 0, 0, 0
+	q.denied, q.late = nil, false
 	if c.Host == nil {
 		q.began = q.now()
 	}
@@ -109,7 +119,8 @@ func (q *quota) checkAt(now time.Duration) {
 		q.why = stopSteps
 	case q.limits.Time > 0 && ran > q.limits.Time:
 		q.why = stopTime
-	case ran > lookAfter && q.looked == 0:
+	case ran > lookAfter && !q.late:
+		q.late = true
 		q.look(0)
 		if q.limits.Slow != nil {
 			q.limits.Slow.Late()
@@ -130,17 +141,44 @@ func (q *quota) look(more int64) {
 	if q.base == 0 {
 		q.base = now
 	}
-	if now+more-q.base <= q.limits.Memory {
+	if q.fits(now-q.base, more) {
 		return
 	}
-	runtime.GC()
+	debug.FreeOSMemory() // and not just a collection: a budget may go by the resident size
 	if now = q.heap(); now < q.base {
 		q.base = now
 	}
-	if now+more-q.base > q.limits.Memory {
+	if held := now - q.base; q.fits(held, more) {
+		// Without room for garbage, a script just below its limit would force a collection at every check.
+		q.limits.Memory = max(q.limits.Memory, held+held/8)
+	} else {
 		q.why = stopMemory
 	}
 	q.looked = q.now() - q.began
+}
+
+// fits reports whether the script may allocate more bytes on top of those it holds, extending its limit if necessary.
+func (q *quota) fits(held, more int64) bool {
+	if held+more <= q.limits.Memory {
+		return true
+	}
+	if q.limits.Budget == nil {
+		return false
+	}
+	var limit int64
+	if limit, q.denied = q.limits.Budget.Extend(held, more); q.denied != nil {
+		return false
+	}
+	q.limits.Memory = limit
+	return true
+}
+
+// reason is the error text of a script that has to stop.
+func (q *quota) reason() string {
+	if q.why == stopMemory && q.denied != nil {
+		return stopTexts[q.why] + ": " + q.denied.Error()
+	}
+	return stopTexts[q.why]
 }
 
 // heap is the bytes of all objects but those that hold the script's changes, about 2 µs.
@@ -159,9 +197,10 @@ func (q *quota) Room(L *lua.Thread, n int) {
 	if n < bigBlock {
 		return
 	}
-	if q.limits.Memory > 0 && int64(n) > q.limits.Memory {
+	tooLarge := q.limits.Memory > 0 && int64(n) > q.limits.Memory
+	if tooLarge && q.why == 0 && !q.fits(0, int64(n)) {
 		q.why = stopMemory
-	} else if q.owed += int64(n); q.owed > owedAtMost {
+	} else if q.owed += int64(n); q.owed > owedAtMost && q.why == 0 {
 		q.look(int64(n))
 	}
 	q.mustGoOn(L)
@@ -178,6 +217,6 @@ func (q *quota) worked(L *lua.Thread, n int) {
 func (q *quota) mustGoOn(L *lua.Thread) {
 	if q.why != 0 {
 		L.Exhaust()
-		L.Failf("%s", stopTexts[q.why])
+		L.Failf("%s", q.reason())
 	}
 }

@@ -37,8 +37,8 @@ func (r *replier) append(out []byte, v lua.Value, slots int) []byte {
 				r.s.quota.look(0)
 			}
 		}
-		if why := r.s.quota.why; why != 0 {
-			r.err = &failure{text: "ERR " + stopTexts[why]}
+		if r.s.quota.why != 0 {
+			r.err = &failure{text: "ERR " + r.s.quota.reason()}
 			return out
 		}
 	}

@@ -46,21 +46,22 @@ type State struct {
 	next    lua.Value  // the function that pairs gives
 	inext   lua.Value  // the same of ipairs
 
-	broken  bool // not to be used again
-	v3      bool // redis.setresp
-	rand    rand48
-	json    jsonConfig
-	null    lua.Value // cjson.null
-	args    [][]byte  // scratch of redis.call
-	words   []byte    // the bytes of args
-	buffer  []byte    // scratch of who encodes
-	texts   [256]lua.Value
-	stock   lua.Stock
-	matcher *matcher // of the last search, to be used again
-	libs    map[*Library]*loaded
-	last    *Function // the function that ran last, and its value
-	lastRun lua.Value
-	loading *loading // set while FUNCTION LOAD runs a library's text
+	broken    bool // not to be used again
+	v3        bool // redis.setresp
+	rand      rand48
+	json      jsonConfig
+	null      lua.Value  // cjson.null
+	arrayMeta *lua.Table // of decoded arrays, see cjson.decode_array_with_array_mt
+	args      [][]byte   // scratch of redis.call
+	words     []byte     // the bytes of args
+	buffer    []byte     // scratch of who encodes
+	texts     [256]lua.Value
+	stock     lua.Stock
+	matcher   *matcher // of the last search, to be used again
+	libs      map[*Library]*loaded
+	last      *Function // the function that ran last, and its value
+	lastRun   lua.Value
+	loading   *loading // set while FUNCTION LOAD runs a library's text
 }
 
 // Kind is what a State is for: scripts and functions see different globals.
@@ -159,7 +160,7 @@ func (s *State) run(fn lua.Value, name string, c *Call, out []byte, args ...lua.
 		return appendFailure(out[:mark], r.err, name)
 	}
 	if s.quota.why != 0 {
-		return appendFailure(out[:mark], &failure{text: "ERR " + stopTexts[s.quota.why]}, name)
+		return appendFailure(out[:mark], &failure{text: "ERR " + s.quota.reason()}, name)
 	}
 	return out
 }

@@ -1,0 +1,73 @@
+// The memory budget of a running script.
+//
+// Scripts cannot be rolled back, so script-memory-limit applies only while stopping one changes nothing. Later the only
+// limit is the memory that exists: an error is then the lesser evil, because the kernel would kill the whole server.
+
+package redis
+
+import (
+	"fmt"
+	"os"
+
+	"github.com/cachesrv/cachesrv/config/cgroup"
+)
+
+const (
+	// budgetStep is how far a limit is extended at a time. Free memory changes while a script runs, not least by its writes.
+	budgetStep = 64 << 20
+	// unknownSpare stands in for the free memory on systems that do not report it.
+	unknownSpare = 4 << 30
+)
+
+// spareMemory is how much the process can still grow. A tenth of the machine or container is held in reserve.
+func spareMemory() int64 {
+	total := cgroup.Available(os.DirFS("/"))
+	if total == 0 {
+		return unknownSpare - int64(readHeap().HeapAlloc)
+	}
+	return total - total/10 - residentBytes()
+}
+
+// initialLimit is what a script may hold before Extend is asked.
+func (s *scripting) initialLimit() int64 {
+	if limit := s.limit.Int(); limit > 0 {
+		return min(limit, scriptMemory)
+	}
+	return scriptMemory
+}
+
+// Kept implements script.Host. Neither the script's pending journal records nor the buffers of clients are its own memory.
+func (r *runner) Kept() int64 { return r.c.tx.Grouped() + r.e.store.Foreign() }
+
+// committed reports that stopping the script would leave a change half done: its own, its transaction's, or one that is
+// being replayed.
+func (r *runner) committed() bool {
+	return r.written.Load() || r.c.multi != nil && r.c.multi.running || r.c.tx.Replays()
+}
+
+// Extend implements script.Budget.
+func (r *runner) Extend(held, more int64) (int64, error) {
+	r.extended = true
+	// Tables and buffers grow by doubling, so the next allocation can be a large part of what is held already.
+	ceiling := max(scriptMemory, held+r.spare()-held/2)
+	limit := r.limit.Int()
+	if limit > 0 && limit <= ceiling && !r.committed() {
+		if more > limit-held {
+			return 0, fmt.Errorf("the script needs more than script-memory-limit (%s) and has changed nothing", human(limit))
+		}
+		ceiling = limit
+	}
+	switch {
+	case more <= ceiling-held:
+		return min(ceiling, held+more+budgetStep), nil
+	case r.written.Load():
+		return 0, fmt.Errorf("the server has no more than %s for the script; its writes so far remain", human(ceiling))
+	}
+	return 0, fmt.Errorf("the server has no more than %s for the script, which has changed nothing", human(ceiling))
+}
+
+// charge counts the bytes of cached scripts and functions against maxmemory.
+func (s *scripting) charge(n int64) {
+	s.e.store.AddForeign(n)
+	retainHeap(n)
+}
