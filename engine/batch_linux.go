@@ -58,7 +58,7 @@ func (l *loop) equip() {
 }
 
 func (f *fleet) tryRings() {
-	if !mayTry("io_uring_setup") {
+	if !mayTry("io_uring_setup") || !mayTry("io_uring_enter") {
 		f.refuseRings("a seccomp filter forbids it")
 		return
 	}

@@ -18,6 +18,7 @@ const tryEnv = "_CACHESRV_TRY"
 var tries = map[string]func(){
 	"setpriority":    func() { _ = unix.Setpriority(unix.PRIO_PROCESS, 0, 19) },
 	"io_uring_setup": func() { _, _, _ = unix.Syscall(unix.SYS_IO_URING_SETUP, 0, 0, 0) },
+	"io_uring_enter": func() { _, _, _ = unix.Syscall6(unix.SYS_IO_URING_ENTER, ^uintptr(0), 0, 0, 0, 0, 0) },
 }
 
 // tryCall is called first by main. In the child it does not return.

@@ -47,6 +47,8 @@ var filters = map[string][]unix.SockFilter{
 	"no locks":             failing(map[uint32]syscall.Errno{unix.SYS_FLOCK: syscall.ENOLCK}),
 	"no io_uring":          failing(map[uint32]syscall.Errno{unix.SYS_IO_URING_SETUP: syscall.EPERM}), // Docker's own
 	"no trying":            {load(callNumber), unless(unix.SYS_IO_URING_SETUP, 1), answer(unix.SECCOMP_RET_KILL_PROCESS), answer(unix.SECCOMP_RET_ALLOW)},
+	"enter fails":          failing(map[uint32]syscall.Errno{unix.SYS_IO_URING_ENTER: syscall.EPERM}),
+	"enter kills":          {load(callNumber), unless(unix.SYS_IO_URING_ENTER, 1), answer(unix.SECCOMP_RET_KILL_PROCESS), answer(unix.SECCOMP_RET_ALLOW)},
 }
 
 // Offsets in what a filter is asked about.
@@ -204,7 +206,10 @@ func TestPriorityUnderAFilter(t *testing.T) {
 
 // TestWithoutIOUring: a busy server that finds it refused says so once and goes on, also where trying would end the process.
 func TestWithoutIOUring(t *testing.T) {
-	for filter, why := range map[string]string{"no io_uring": "operation not permitted", "no trying": "a seccomp filter forbids it"} {
+	for filter, why := range map[string]string{
+		"no io_uring": "operation not permitted", "no trying": "a seccomp filter forbids it",
+		"enter fails": "operation not permitted", "enter kills": "a seccomp filter forbids it",
+	} {
 		t.Run(filter, func(t *testing.T) {
 			cmd := under(t, filter, "cachesrv", "--port=0", "--unixsocket=s")
 			log := running(t, cmd)

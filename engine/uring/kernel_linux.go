@@ -63,8 +63,9 @@ func setup(size int, p *params) (fd int, err error) {
 }
 
 // enter has the kernel make n calls. It does not wait, so the scheduler need not know. What the kernel did is seen in the queues.
-func enter(fd, n int) {
-	_, _, _ = unix.RawSyscall6(unix.SYS_IO_URING_ENTER, uintptr(fd), uintptr(n), 0, 0, 0, 0)
+func enter(fd, n int) unix.Errno {
+	_, _, errno := unix.RawSyscall6(unix.SYS_IO_URING_ENTER, uintptr(fd), uintptr(n), 0, 0, 0, 0)
+	return errno
 }
 
 // share maps the queues. The kernel made them, so they are aligned and stay where they are.

@@ -32,8 +32,11 @@ type Ring struct {
 	calls []Call // of the moment
 }
 
-// New makes a ring for so many calls in one go, a power of two. It needs Linux 5.18, and many sandboxes forbid it.
+// New makes a ring for so many calls in one go, a power of two. It needs Linux 6.0.3, and many sandboxes forbid it.
 func New(size int) (*Ring, error) {
+	if err := checkKernel(); err != nil {
+		return nil, err
+	}
 	p := params{flags: submitAll}
 	fd, err := setup(size, &p)
 	if err != nil {
@@ -47,6 +50,10 @@ func New(size int) (*Ring, error) {
 	if err := r.share(&p); err != nil {
 		r.Close()
 		return nil, fmt.Errorf("io_uring: %w", err)
+	}
+	if errno := enter(fd, 0); errno != 0 { // a filter may allow setup and fail this
+		r.Close()
+		return nil, fmt.Errorf("io_uring_enter: %w", errno)
 	}
 	return r, nil
 }
@@ -86,7 +93,7 @@ func (r *Ring) do(calls []Call) {
 		}
 	}
 	atomic.StoreUint32(r.to, first+uint32(len(calls)))
-	enter(r.fd, len(calls))
+	_ = enter(r.fd, len(calls)) // calls that the kernel has not taken show in the queue
 	taken := atomic.LoadUint32(r.from)
 	atomic.StoreUint32(r.to, taken) // the kernel had no memory for the others, and has not seen them
 	for i := range calls[:taken-first] {
