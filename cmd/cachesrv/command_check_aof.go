@@ -153,7 +153,11 @@ var errDamagedLog = errors.New("the append-only file is damaged")
 // damaged says what is wrong, and cuts it off if that is wanted.
 func (k *logCheck) damaged(f vfs.File, path string, res *aof.Result, last bool) error {
 	why := res.Damage
-	fmt.Fprintf(k.out, "%s: damaged at offset %d: %s\n", path, why.Offset, why.Why)
+	verdict := "damaged"
+	if res.Unknown {
+		verdict = "unsupported command"
+	}
+	fmt.Fprintf(k.out, "%s: %s at offset %d: %s\n", path, verdict, why.Offset, why.Why)
 	k.tell(res)
 	lost := res.Size - res.Good
 	if res.Unknown {

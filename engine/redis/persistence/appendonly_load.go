@@ -261,6 +261,9 @@ func (r *logLoader) file(entry aof.Entry, last bool) (end int64, err error) {
 		return size, r.cutOff(f, path, size, last)
 	}
 	switch {
+	case res.Unknown:
+		return 0, fmt.Errorf("Bad file format reading the append only file: %w. The record is intact, but this server cannot run it. Do not truncate the file: "+
+			"load it into the server that wrote it (with its modules and rename-command lines), delete or convert the data that needs the command, and run BGREWRITEAOF there", res.Damage)
 	case !last || !res.Torn:
 		return 0, fmt.Errorf("Bad file format reading the append only file: %w. Make a backup of the directory, then look at the damage with cachesrv check aof %s, and cut it off with --fix", res.Damage, path)
 	case !e.settings.Bool("aof-load-truncated"):
