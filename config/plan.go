@@ -22,7 +22,7 @@ type Plan struct {
 	Engine   Engines           // 0: the setting engine decides
 	Defaults map[string]string // other defaults than the rows', for a personality that was called by its name
 	File     string            // "" none
-	Lines    *RedisConf        // the file if it was read beforehand (standard input); then File is only its name
+	Lines    *RedisConf        // standard input: more lines after those of File
 	Env      []string          // as os.Environ gives it
 	Flags    []Assignment
 	Strict   bool // redis-server's words for unknown lines
@@ -77,13 +77,17 @@ func (p *Plan) Load() (*Settings, error) {
 }
 
 func (p *Plan) readFile() ([]Assignment, error) {
-	switch {
-	case p.Lines != nil:
-		return p.Lines.Assignments, nil
-	case p.File == "":
-		return nil, nil
+	var lines []Assignment
+	if p.File != "" {
+		var err error
+		if lines, err = ReadFile(p.File); err != nil {
+			return nil, err
+		}
 	}
-	return ReadFile(p.File)
+	if p.Lines != nil {
+		lines = append(lines, p.Lines.Assignments...)
+	}
+	return lines, nil
 }
 
 // engine finds the personality before the rest, because defaults hang on it.
@@ -139,6 +143,11 @@ func (s *Settings) assign(a Assignment, set map[int]Layer, strict bool) error {
 		return &Error{a.Where, row.Name, ErrArguments}
 	}
 	text := strings.Join(a.Words, " ")
+	if len(a.Words) == 1 && row.Kind.words() && !row.Secret { // Redis splits a single argument again, quotes included: --save '""'
+		if list, err := SplitWords(text); err == nil {
+			text = strings.Join(list, " ")
+		}
+	}
 	if _, path := row.Kind.(dirKind); path && text != "" {
 		text = fromStart(text)
 	}

@@ -79,9 +79,6 @@ func RedisServerArgs(args []string, stdin io.Reader, environ []string) (*Invocat
 		if plan.Lines, err = ParseRedisConf("-", stdin); err != nil {
 			return nil, err
 		}
-		if plan.File != "" {
-			return nil, &Error{Where{Layer: FromFlag, Name: "-", Line: lines + 2, Text: "-"}, "", errBadDirective}
-		}
 	}
 	plan.Flags = options
 	return &Invocation{Plan: plan}, nil
@@ -103,7 +100,7 @@ func countLines(text string) int {
 }
 
 // redisOptions makes assignments of --name value …; line is what the first counts as in the original's messages, which
-// sees its arguments as lines behind the file. A "-" among them means standard input.
+// sees its arguments as lines behind the file. A "-" before or after the options means standard input.
 func redisOptions(args []string, line int) (options []Assignment, stdin bool, err error) {
 	var words []string // of the option being read
 	end := func() error {
@@ -121,10 +118,10 @@ func redisOptions(args []string, line int) (options []Assignment, stdin bool, er
 		words = nil
 		return nil
 	}
-	for _, arg := range args {
+	for i, arg := range args {
 		name, option := strings.CutPrefix(arg, "--")
 		switch {
-		case arg == "-" && words == nil:
+		case arg == "-" && (words == nil || i == len(args)-1 && !wantsValue(words)):
 			stdin = true
 		case option && !wantsValue(words):
 			if err := end(); err != nil {

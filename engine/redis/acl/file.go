@@ -74,7 +74,7 @@ func (b *Book) parse(path string, text []byte) (users map[string]*User, problems
 	users = map[string]*User{}
 	for i, line := range bytes.Split(text, []byte("\n")) {
 		line = bytes.Trim(line, " \t\r\n")
-		if len(line) == 0 {
+		if len(line) == 0 || line[0] == '#' {
 			continue
 		}
 		where := fmt.Sprintf("%s:%d:", path, i+1)

@@ -134,3 +134,11 @@ func TestLoadKeepsUnchangedUsers(t *testing.T) {
 		t.Errorf("UTF-16: %v", err)
 	}
 }
+
+func TestCommentLinesAreSkipped(t *testing.T) {
+	b := NewBook(few())
+	users, problems := b.parse("F", []byte("# first\n  # indented\n#user hidden on nopass\nuser a on #"+hashX+"\n"))
+	if problems != "" || len(users) != 1 || users["a"] == nil {
+		t.Errorf("%v, %q", users, problems)
+	}
+}
