@@ -230,8 +230,9 @@ type eventsKind struct{}
 func keyEvents() Kind { return eventsKind{} }
 
 const (
-	eventLetters = "g$lshzxetd" // what A stands for
-	eventOthers  = "nKEm"
+	eventLetters = "g$lshzxetd"                 // what A stands for
+	eventOthers  = "nKEmocaSTIV"                // in the order of their bits; from o on they are Redis 8's
+	eventOrder   = eventLetters + "anocKEmSTIV" // as they are shown
 )
 
 func (eventsKind) parse(text string) (string, int64, error) {
@@ -252,8 +253,9 @@ func (eventsKind) parse(text string) (string, int64, error) {
 	if bits&all == all {
 		out = append(out, 'A')
 	}
-	for i, c := range []byte(eventLetters + eventOthers) {
-		if bits&(1<<i) != 0 && (bits&all != all || i >= len(eventLetters)) {
+	for _, c := range []byte(eventOrder) {
+		i := strings.IndexByte(eventLetters+eventOthers, c)
+		if inAll := i < len(eventLetters) || c == 'a'; bits&(1<<i) != 0 && (bits&all != all || !inAll) {
 			out = append(out, c)
 		}
 	}

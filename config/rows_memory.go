@@ -29,7 +29,7 @@ func memoryRows() []Row {
 		{Name: "memory-file", Kind: Text("path", nil), Engines: Both, Memcached: "-e",
 			Doc: "File that holds the data in place of the process's own memory, so that it is there at once after a restart. This works if the server was stopped cleanly; after a crash, or if the file is damaged, the server starts empty (or loads the snapshot). Put it on a tmpfs with room for maxmemory and a tenth more: on a disk the system would write changes all the time. Not together with `appendonly`."},
 		{Name: "maxmemory-policy", Kind: policyKind{enumKind{evict.Names()}}, Default: "noeviction", MemcachedDefault: "allkeys-adaptive", Engines: Both, Live: true, Memcached: "-M is noeviction",
-			Doc: "What is evicted when maxmemory is reached. With `noeviction` nothing is, and writes are refused. The others are those of redis, `allkeys-adaptive` and `volatile-adaptive` (they keep what is used often or was used lately, and learn which counts more), and `memcached-lru`."},
+			Doc: "What is evicted when maxmemory is reached. With `noeviction` nothing is, and writes are refused. The others are those of redis (`allkeys-lrm` and `volatile-lrm` evict the least recently modified keys), `allkeys-adaptive` and `volatile-adaptive` (they keep what is used often or was used lately, and learn which counts more), and `memcached-lru`."},
 		{Name: "maxmemory-samples", Kind: Int(1, math.MaxInt32), Default: "5", Engines: Both, Live: true,
 			Doc: "How many keys a policy compares to choose one to evict. At the default of 5 the adaptive policies compare 16."},
 		{Name: "maxmemory-clients", Kind: MemOrPercent(0, math.MaxInt64), Default: "0", Engines: Redis, Live: true,

@@ -106,6 +106,8 @@ var rows = []row{
 	{"allkeys-adaptive", newAdaptive},
 	{"volatile-adaptive", newAdaptive},
 	{"memcached-lru", newSegmented},
+	{"volatile-lrm", newLRM},
+	{"allkeys-lrm", newLRM},
 }
 
 // OfRedis is how many of Names are Redis's own: the first.

@@ -69,6 +69,8 @@ type client struct {
 	script       *runner     // of an agent: the script that it works for
 	denyBlocking bool        // a blocking command answers at once as if its time were up
 
+	pending pendingEvent // what the current command's next keyspace event carries
+
 	logged   uint64       // position of its last change in the log
 	short    int64        // bytes that the current command lacks, with errRoom
 	spread   int          // bytes that it has sent to others, while it counts

@@ -74,6 +74,7 @@ func cmdBITOP(c *client) error {
 	if err != nil {
 		return err
 	}
+	c.overwriting(c.db, c.keys[0])
 	if times > 0 {
 		b, err = c.growSource(self, size)
 	} else {

@@ -208,6 +208,9 @@ func (c *client) store(h *value.Hash, pairs [][]byte, keep bool, event string) (
 	created, stored, err := h.Set(pairs, keep)
 	if stored > 0 {
 		c.changed(stored)
+		for i := 0; i < stored && c.e.events.wants(subkeyChannels); i++ {
+			c.changedField(pairs[2*i])
+		}
 		c.event(classHash, event, c.keys[0])
 	}
 	if err != nil {
@@ -230,6 +233,7 @@ func (c *client) expireNamed(h *value.Hash, pairs [][]byte) {
 			continue
 		}
 		c.e.expiredFields.Add(1)
+		c.changedField(pairs[i])
 		c.shrunk(classHash, "hexpired", c.keys[0])
 		if c.tx.Journalling() {
 			c.journal([][]byte{[]byte("HDEL"), c.args[1], pairs[i]})
@@ -270,11 +274,25 @@ func cmdHDEL(c *client) error {
 	if err := c.openHash(&h, true); err != nil {
 		return err
 	}
-	n := h.Delete(c.args[2:]...)
+	n := c.deleteFields(&h, c.args[2:])
 	if n > 0 {
 		c.changed(n)
 		c.shrunk(classHash, "hdel", c.keys[0])
 	}
 	c.integer(int64(n))
 	return nil
+}
+
+// deleteFields removes fields and returns how many there were. Subkey events have to name exactly those.
+func (c *client) deleteFields(h *value.Hash, fields [][]byte) (n int) {
+	if !c.e.events.wants(subkeyChannels) {
+		return h.Delete(fields...)
+	}
+	for _, field := range fields {
+		if h.Delete(field) > 0 {
+			c.changedField(field)
+			n++
+		}
+	}
+	return n
 }

@@ -48,6 +48,7 @@ func cmdHGETDEL(c *client) error {
 	for _, field := range fields {
 		if c.field(&h, field) {
 			c.changed(h.Delete(field))
+			c.changedField(field)
 		}
 	}
 	if c.dirty > 0 {
@@ -238,6 +239,7 @@ func cmdHSETEX(c *client) error {
 			}
 			return storeError(err)
 		}
+		c.changedField(field)
 		if c.tx.Journalling() {
 			done = append(done, field)
 		}

@@ -156,12 +156,14 @@ func hexpire(c *client, seconds, absolute bool) error {
 func (c *client) expireField(h *value.Hash, field []byte, at int64) (code int64, err error) {
 	if c.tx.Due(at) {
 		c.changed(h.Delete(field))
+		c.changedField(field)
 		return fieldDeleted, nil
 	}
 	if err := h.ExpireAt(field, at); err != nil {
 		return 0, storeError(err)
 	}
 	c.changed(1)
+	c.changedField(field)
 	return fieldSet, nil
 }
 
@@ -198,6 +200,7 @@ func (c *client) persistField(h *value.Hash, field []byte) error {
 		return storeError(err)
 	}
 	c.changed(1)
+	c.changedField(field)
 	return nil
 }
 

@@ -160,6 +160,7 @@ func cmdSET(c *client) error {
 			at = old.ExpireAt()
 		}
 	}
+	c.overwriting(c.db, c.keys[0])
 	if err := c.tx.Put(c.db, c.keys[0], core.Value{Bytes: c.args[2], ExpireAt: at}); err != nil {
 		return storeError(err)
 	}
@@ -230,6 +231,7 @@ func cmdMSETEX(c *client) error {
 		if old := c.tx.Read(c.db, k); keep && old.Ok() {
 			v.ExpireAt = old.ExpireAt()
 		}
+		c.overwriting(c.db, k)
 		if err = c.tx.Put(c.db, k, v); err != nil { // the journal gets what was done
 			break
 		}
@@ -262,6 +264,7 @@ func setExpiring(c *client, seconds bool) error {
 	if err != nil {
 		return err
 	}
+	c.overwriting(c.db, c.keys[0])
 	if err := c.tx.Put(c.db, c.keys[0], core.Value{Bytes: c.args[3], ExpireAt: at}); err != nil {
 		return storeError(err)
 	}

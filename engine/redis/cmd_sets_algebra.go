@@ -184,6 +184,7 @@ func (c *client) storeSet(d *value.Draft, err error) error {
 		return nil
 	}
 	if err == nil {
+		c.overwriting(c.db, c.keys[0])
 		at := value.At(c.tx, c.e.limits, c.db, c.keys[0], core.Item{})
 		err = d.Store(&at)
 	}

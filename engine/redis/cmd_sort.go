@@ -238,6 +238,7 @@ func (s *sorting) storeAll() error {
 				outcome = append(outcome, bytes.Clone(v))
 			}
 		}
+		c.overwriting(c.db, k)
 		if err := c.storeList(k, values); err != nil {
 			return storeError(err)
 		}

@@ -142,6 +142,7 @@ func (c *client) place(n int, typ core.Type, write bool) (value.Place, error) {
 
 // put stores a plain value without expiry; event is how that is told.
 func (c *client) put(n int, value []byte, event string) error {
+	c.overwriting(c.db, c.keys[n])
 	if err := c.tx.Put(c.db, c.keys[n], core.Value{Bytes: value}); err != nil {
 		return storeError(err)
 	}

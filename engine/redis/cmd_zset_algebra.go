@@ -358,6 +358,7 @@ func (c *client) storeDraft(d *sorted.Draft, ok bool) error {
 		return err
 	}
 	n := z.Len()
+	c.overwriting(c.db, c.keys[0])
 	p := value.At(c.tx, c.e.limits, c.db, c.keys[0], c.tx.Find(c.db, c.keys[0]))
 	changed, err := p.ReplaceSorted(z)
 	if err != nil {

@@ -388,6 +388,9 @@ func (c *client) perform(cmd *command) error {
 	c.dirty = 0
 	c.tx.NoTouch = c.noTouch && cmd.flags&touches == 0
 	err := cmd.run(c)
+	if c.pending.active { // it has failed, or changed nothing
+		c.pending = pendingEvent{}
+	}
 	if c.track != nil && cmd.flags&readonly != 0 && cmd.cats&catScripting == 0 { // a script's own commands have read, not the script
 		c.remember()
 	}

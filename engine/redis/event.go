@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/core/evict"
 )
 
 // class is what kind of keyspace event something is, and (keyspace, keyevent) in which of two ways it is told. Sets of them are what
@@ -29,14 +30,31 @@ const (
 	classKeyspace // told by the key
 	classKeyevent // told by the event
 	classMiss
+	classOverwritten
+	classTypeChanged
+	_                     // arrays, a type that does not exist here
+	classSubkeyspace      // with the fields, by the key
+	classSubkeyevent      // by the event
+	classSubkeyspaceItem  // by key and field
+	classSubkeyspaceEvent // by event and key
+
+	subkeyChannels = classSubkeyspace | classSubkeyevent | classSubkeyspaceItem | classSubkeyspaceEvent
 )
 
 // event tells that a key has changed and how. Every handler calls it for each key that it changes, under the key's lock, once the change is
-// made. Where nobody wants to know, it costs two branches.
+// made. Where nobody wants to know, it costs a few branches.
 func (c *client) event(of class, name string, k core.Key) { c.eventIn(c.db, of, name, k) }
 
 func (c *client) eventIn(db int, of class, name string, k core.Key) {
 	c.tx.Announce(db, k)
+	// SET and RESTORE have given the new value its idle time, and SET's may have expired already.
+	if evict.ByModification(c.e.store.Policy()) && name != "set" && name != "restore" {
+		c.tx.SetIdle(db, k, 0)
+	}
+	if c.pending.active {
+		c.noticePending(db, of, name, k)
+		return
+	}
 	c.noticeIn(db, of, name, k)
 }
 
@@ -59,6 +77,7 @@ func (c *client) shrunk(of class, name string, k core.Key) {
 
 // renewing tells, before a value is put in the place of another one, that this will count as a new key. What really is new, the store tells.
 func (c *client) renewing(db int, k core.Key) {
+	c.overwriting(db, k)
 	if c.e.events.wants(classNew) && c.tx.Find(db, k).Ok() {
 		c.noticeIn(db, classNew, "new", k)
 	}
@@ -136,7 +155,7 @@ func (ev *events) settle(subscriptions func() int64) {
 	ev.mu.Lock()
 	defer ev.mu.Unlock()
 	on := ev.asked
-	if subscriptions() == 0 || on&(classKeyspace|classKeyevent) == 0 {
+	if subscriptions() == 0 || on&(classKeyspace|classKeyevent|subkeyChannels) == 0 {
 		on = 0
 	}
 	ev.on.Store(uint32(on))

@@ -163,6 +163,7 @@ func (q *geoQuery) store(h *geoHits, n int) error {
 		return err
 	}
 	k := c.e.store.Key(q.dest)
+	c.overwriting(c.db, k)
 	p := value.At(c.tx, c.e.limits, c.db, k, c.tx.Find(c.db, k))
 	changed, err := p.ReplaceSorted(z)
 	if err != nil {

@@ -3,6 +3,7 @@
 package redis
 
 import (
+	"bytes"
 	"sync/atomic"
 
 	"github.com/cachesrv/cachesrv/core"
@@ -25,9 +26,13 @@ func (p *parts) NextDue(it core.Item) int64 { return value.NextDue(p.mem, it) }
 func (p *parts) Expire(t *core.Tx, db int, k core.Key, it core.Item) {
 	h := value.OpenHash(value.At(t, p.limits, db, k, it))
 	gone := 0
+	var fields [][]byte // for subkey events
 	words := [3][]byte{[]byte("HDEL"), k.Name}
 	h.Expire(func(field []byte) {
 		gone++
+		if p.events.wants(subkeyChannels) {
+			fields = append(fields, bytes.Clone(field))
+		}
 		if t.Journalling() {
 			words[2] = field
 			t.Record(db, words[:])
@@ -35,15 +40,16 @@ func (p *parts) Expire(t *core.Tx, db int, k core.Key, it core.Item) {
 	})
 	if gone > 0 {
 		p.gone.Add(int64(gone))
-		p.tell(t, db, k)
+		p.tell(t, db, k, fields)
 	}
 }
 
 // tell says that fields have expired, and that the key has gone if they were the last.
-func (p *parts) tell(t *core.Tx, db int, k core.Key) {
+func (p *parts) tell(t *core.Tx, db int, k core.Key, fields [][]byte) {
 	t.Announce(db, k)
 	if p.events.wants(classHash) {
 		p.events.add(db, "hexpired", k.Name)
+		p.events.addFields(db, "hexpired", k.Name, fields)
 	}
 	if p.events.wants(classGeneric) && !t.Find(db, k).Ok() {
 		p.events.add(db, "del", k.Name)
