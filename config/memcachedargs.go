@@ -160,6 +160,9 @@ func MemcachedArgs(name string, args, environ []string) (*Invocation, error) {
 	if err == nil {
 		err = m.checkAuth()
 	}
+	if err == nil {
+		err = m.findSASLDatabase(environ)
+	}
 	return &Invocation{Asked: m.asked, Plan: m.plan, Notes: m.notes}, err
 }
 

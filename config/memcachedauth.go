@@ -14,8 +14,8 @@ func (s *Settings) checkAuth() error {
 		return nil
 	case sasl && file:
 		return refuse("auth-file", "cannot be combined with enable-sasl: this is for the text protocol, that for the binary one")
-	case sasl && s.Get("sasl-password-file") == "":
-		return refuse("enable-sasl", "needs sasl-password-file, or "+passwordVariable+" in memcached's environment: the file of users and passwords")
+	case sasl && s.Get("sasl-password-file") == "" && s.Get("sasl-database") == "":
+		return refuse("enable-sasl", "needs sasl-password-file, sasl-database, or "+passwordVariable+" in memcached's environment: the file of users and passwords")
 	case (sasl || file) && s.Int("udp-port") != 0:
 		return refuse("udp-port", "cannot be combined with enable-sasl and auth-file: over UDP nobody can authenticate")
 	case s.Bool("enable-ssl") && s.Int("ssl-verify-mode") == 2 && s.Int("udp-port") != 0:

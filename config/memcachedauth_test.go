@@ -22,7 +22,7 @@ func TestMemcachedAuthFlags(t *testing.T) {
 		{"-S -B ascii", pwdb, "ERROR: You cannot allow the ASCII protocol"},
 		{"-S -B auto", pwdb, "ERROR: You cannot allow the ASCII protocol"},
 		{"-S -U 11211", pwdb, "ERROR: Cannot enable UDP"},
-		{"-S", nil, "command line: -S: needs sasl-password-file"},
+		{"-S", []string{"SASL_CONF_PATH=/x/none"}, "enable-sasl=yes;sasl-database=/etc/sasldb2"},
 		{"", pwdb, "enable-sasl=no;sasl-password-file="},
 		{"-Y /x/auth", nil, "auth-file=/x/auth;protocol=auto"},
 		{"-Y /x/auth -B ascii", nil, "protocol=ascii"},

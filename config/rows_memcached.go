@@ -81,6 +81,8 @@ func memcachedRows() []Row {
 			Doc: "Clients must authenticate with SASL PLAIN over the binary protocol; the text protocol is not spoken."},
 		{Name: "sasl-password-file", Kind: Text("path", nil), Engines: Memcached, Memcached: "environment MEMCACHED_SASL_PWDB",
 			Doc: "Users of SASL, one `user:password` a line. SIGHUP reads it again."},
+		{Name: "sasl-database", Kind: Text("path", nil), Engines: Memcached, Memcached: "sasldb_path in SASL's memcached.conf, or /etc/sasldb2",
+			Doc: "Users of SASL as `saslpasswd2` stores them (Berkeley DB format), if there is no `sasl-password-file`. Changes take effect at the next login. While the file does not exist, nobody can log in."},
 		{Name: "auth-file", Kind: Text("path", nil), Engines: Memcached, Memcached: "-Y",
 			Doc: "Users of the text protocol, one `user:password` a line: a client must authenticate with a set whose body is `user password`. The binary protocol is not spoken. SIGHUP and the command refresh_auth read it again."},
 		{Name: "enable-ssl", Kind: Bool(), Default: "no", Engines: Memcached, Memcached: "-Z",

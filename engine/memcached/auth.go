@@ -34,6 +34,7 @@ type auth struct {
 	required bool // never changes
 	sasl     bool // -S, else -Y
 	path     string
+	database *saslDatabase // in place of path and users: the file of saslpasswd2
 	speaks   protocols
 
 	users   atomic.Pointer[users] // replaced as a whole
@@ -83,11 +84,16 @@ func newAuth(conf *config.Settings) (*auth, error) {
 	if !a.required {
 		return a, nil
 	}
+	if a.sasl && conf.Get(setting) == "" {
+		setting = "sasl-database"
+	}
 	path, err := filepath.Abs(conf.Get(setting)) // the process may leave its directory before it reads again
 	if err != nil {
 		return nil, err
 	}
-	a.path = path
+	if a.path = path; setting == "sasl-database" {
+		a.database = &saslDatabase{path: path}
+	}
 	if err := a.reload(); err != nil {
 		return nil, &config.Error{Where: conf.Source(setting), Setting: setting, Err: err}
 	}
@@ -98,6 +104,10 @@ func newAuth(conf *config.Settings) (*auth, error) {
 func (a *auth) reload() error {
 	if !a.required {
 		return nil
+	}
+	if a.database != nil {
+		_, err := a.database.users()
+		return err
 	}
 	a.reading.Lock()
 	defer a.reading.Unlock()
@@ -136,6 +146,9 @@ func (a *auth) textFile() string {
 // check tells whether the pair is known.
 func (a *auth) check(name, password []byte) bool {
 	list := a.users.Load()
+	if a.database != nil {
+		list, _ = a.database.users() // a file that cannot be read leaves the users as they were; SIGHUP logs why
+	}
 	return list != nil && list.check(name, password)
 }
 
