@@ -1,0 +1,211 @@
+// The comparison at the end of cachesrv copy: every key by value and TTL, and the functions.
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	// ttlSlack is how far expiry times may differ. TTLs travel as durations, so each hop adds its latency.
+	ttlSlack = 5 * time.Second
+	// mostSuspects bounds the differences that are remembered and checked again.
+	mostSuspects = 100_000
+	// settleRounds is how often changes are copied and differences checked again before the comparison fails.
+	settleRounds = 5
+)
+
+type copyKey struct {
+	db   int
+	name string
+}
+
+func (k copyKey) String() string { return fmt.Sprintf("%.100q in database %d", k.name, k.db) }
+
+// comparison collects the keys that differ.
+type comparison struct {
+	*copyJob
+	suspects map[copyKey]string // with what is wrong
+	keys     int64
+}
+
+func (j *copyJob) compare(ctx context.Context) error {
+	c := &comparison{copyJob: j, suspects: map[copyKey]string{}}
+	if _, err := j.catchUp(); err != nil {
+		return err
+	}
+	if err := c.allKeys(ctx); err != nil {
+		return err
+	}
+	changed, err := c.settle()
+	switch {
+	case err != nil:
+		return err
+	case changed > 0:
+		return errors.New("the source is still being written to, so the target is behind: stop the writers, or use --follow, and copy again with --existing=replace")
+	case len(c.suspects) > 0:
+		return c.failure("")
+	}
+	if err := c.functions(); err != nil {
+		return err
+	}
+	if j.existing == existingKeep {
+		j.say("The target has all %d keys and %d function libraries of the source. Values were not compared, since the target's own are kept.", c.keys, len(j.libraries))
+	} else {
+		j.say("Compared %d keys and %d function libraries: no differences.", c.keys, len(j.libraries))
+	}
+	return nil
+}
+
+// allKeys looks for every key of the source on the target, and the other way around if the target has none of its own.
+func (c *comparison) allKeys(ctx context.Context) error {
+	source, err := c.from.keyspace()
+	if err != nil {
+		return err
+	}
+	err = c.from.scan(ctx, source.databases(), func(db int, names []string) error {
+		if err := c.check(db, names); err != nil {
+			return err
+		}
+		c.keys += int64(len(names))
+		c.progress("comparing", c.keys, source.total())
+		_, err := c.catchUp()
+		return err
+	})
+	if err != nil || !c.wasEmpty || c.existing == existingKeep {
+		return err
+	}
+	target, err := c.to.keyspace()
+	if err != nil {
+		return err
+	}
+	return c.to.scan(ctx, target.databases(), c.checkSurplus)
+}
+
+// checkSurplus checks those keys of the target that the source lacks.
+func (c *comparison) checkSurplus(db int, names []string) error {
+	requests := make([][]string, len(names))
+	for i, name := range names {
+		requests[i] = []string{"PTTL", name}
+	}
+	replies, err := c.from.exchange(db, requests)
+	if err != nil {
+		return err
+	}
+	var surplus []string
+	for i, reply := range replies {
+		if ttl, is := reply.(int64); !is || ttl == -2 {
+			surplus = append(surplus, names[i])
+		}
+	}
+	if err := c.check(db, surplus); err != nil {
+		return err
+	}
+	_, err = c.catchUp()
+	return err
+}
+
+// check compares keys and updates suspects.
+func (c *comparison) check(db int, names []string) error {
+	return c.inBatches(db, names, func(names []string, source []dumpedKey) error {
+		target, err := c.to.dump(db, names)
+		if err != nil {
+			return err
+		}
+		for i, name := range names {
+			if what := c.difference(source[i], target[i]); what != "" {
+				c.suspects[copyKey{db, name}] = what
+			} else {
+				delete(c.suspects, copyKey{db, name})
+			}
+		}
+		if len(c.suspects) > mostSuspects {
+			return c.failure("at least ")
+		}
+		return nil
+	})
+}
+
+// difference says what is wrong with a key on the target, "" if nothing is.
+func (c *comparison) difference(source, target dumpedKey) string {
+	expiring := func(k dumpedKey) bool { return !k.expires.IsZero() && time.Until(k.expires) < ttlSlack }
+	switch {
+	case source.payload == "" && (target.payload == "" || expiring(target) || !c.wasEmpty):
+		return ""
+	case target.payload == "" && expiring(source):
+		return ""
+	case target.payload == "":
+		return "is missing"
+	case c.existing == existingKeep:
+		return ""
+	case source.payload == "":
+		return "exists only on the target"
+	case source.expires.IsZero() != target.expires.IsZero() || source.expires.Sub(target.expires).Abs() > ttlSlack:
+		return "has another TTL"
+	case !sameValue([]byte(source.payload), []byte(target.payload)):
+		return "has another value"
+	}
+	return ""
+}
+
+// settle gives the suspects more chances: a key may have changed between the two reads. It returns how many keys have
+// changed on the source in the last round.
+func (c *comparison) settle() (changed int, err error) {
+	for range settleRounds {
+		time.Sleep(changeDelay)
+		if changed, err = c.catchUp(); err != nil {
+			return 0, err
+		}
+		byDatabase := map[int][]string{}
+		for k := range c.suspects {
+			byDatabase[k.db] = append(byDatabase[k.db], k.name)
+		}
+		for db, names := range byDatabase {
+			if err := c.check(db, names); err != nil {
+				return 0, err
+			}
+		}
+		if changed == 0 && len(c.suspects) == 0 {
+			break
+		}
+	}
+	return changed, nil
+}
+
+func (c *comparison) failure(atLeast string) error {
+	var examples []string
+	for k, what := range c.suspects {
+		if examples = append(examples, k.String()+" "+what); len(examples) == mostDiffer {
+			break
+		}
+	}
+	slices.Sort(examples)
+	err := fmt.Errorf("the copy is incomplete: %s%d keys differ\n  %s", atLeast, len(c.suspects), strings.Join(examples, "\n  "))
+	return errors.Join(err, c.firstError)
+}
+
+// functions checks that every node of the target has the source's libraries.
+func (c *comparison) functions() error {
+	source, err := readLibraries(c.from.nodes[0])
+	if err != nil || len(source) == 0 {
+		return err
+	}
+	for _, node := range c.to.nodes {
+		target, err := readLibraries(node)
+		if err != nil {
+			return err
+		}
+		for _, name := range slices.Sorted(maps.Keys(source)) {
+			if code, exists := target[name]; !exists || code != source[name] && c.existing != existingKeep {
+				return fmt.Errorf("the copy is incomplete: the function library %q differs on %s", name, node.address)
+			}
+		}
+	}
+	return nil
+}
