@@ -31,7 +31,7 @@ func redisRows() []Row {
 		{Name: "busy-reply-threshold", Kind: Int(0, math.MaxInt64), Default: "5000", Engines: Redis, Live: true, Alias: "lua-time-limit",
 			Doc: "Milliseconds after which a script makes others see BUSY; 0: never."},
 		{Name: "script-memory-limit", Kind: Mem(0, math.MaxInt64), Default: "1gb", Engines: Redis, Live: true,
-			Doc: "Memory that a script or function may hold before its first write; 0 is no limit. Beyond it the script fails with `not enough memory` and has changed nothing. A script that has written, or runs inside a transaction, is exempt, so that it stays atomic. Any script that holds more than 256mb is stopped when the machine or container is about to run out of memory."},
+			Doc: "Memory that a script or function may hold before its first write; 0 is no limit. Beyond it the script fails with `not enough memory` and has changed nothing. A script that has written, or runs inside a transaction, is exempt, so that it stays atomic. Any script that holds more than 32mb is stopped when the machine or container is about to run out of memory."},
 		{Name: "slowlog-log-slower-than", Kind: Int(-1, math.MaxInt64), Default: "10000", Engines: Redis, Live: true,
 			Doc: "Microseconds from which a command enters the slow log; 0 all, -1 none."},
 		{Name: "slowlog-max-len", Kind: Int(0, math.MaxInt64), Default: "128", Engines: Redis, Live: true,

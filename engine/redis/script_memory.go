@@ -8,6 +8,7 @@ package redis
 import (
 	"fmt"
 	"os"
+	"runtime/debug"
 
 	"github.com/cachesrv/cachesrv/config/cgroup"
 )
@@ -15,25 +16,35 @@ import (
 const (
 	// budgetStep is how far a limit is extended at a time. Free memory changes while a script runs, not least by its writes.
 	budgetStep = 64 << 20
+	// budgetFloor is what any script gets without a check for free memory.
+	budgetFloor = 32 << 20
+	// mostReserve bounds the tenth of the machine's memory that scripts leave alone.
+	mostReserve = 256 << 20
 	// unknownSpare stands in for the free memory on systems that do not report it.
 	unknownSpare = 4 << 30
 )
 
-// spareMemory is how much the process can still grow. A tenth of the machine or container is held in reserve.
+// spareMemory is how much the Go heap can still grow.
 func spareMemory() int64 {
-	total := cgroup.Available(os.DirFS("/"))
-	if total == 0 {
-		return unknownSpare - int64(readHeap().HeapAlloc)
+	heap := readHeap()
+	inUse := int64(heap.Sys - heap.HeapIdle)
+	spare := unknownSpare - inUse
+	if total := cgroup.Available(os.DirFS("/")); total > 0 {
+		spare = total - min(total/10, mostReserve) - residentBytes()
 	}
-	return total - total/10 - residentBytes()
+	// A limit that the program has set itself stands for a resource limit, at which allocation fails. GOMEMLIMIT is only a goal.
+	if os.Getenv("GOMEMLIMIT") == "" {
+		spare = min(spare, debug.SetMemoryLimit(-1)-inUse)
+	}
+	return spare
 }
 
 // initialLimit is what a script may hold before Extend is asked.
 func (s *scripting) initialLimit() int64 {
 	if limit := s.limit.Int(); limit > 0 {
-		return min(limit, scriptMemory)
+		return min(limit, budgetFloor)
 	}
-	return scriptMemory
+	return budgetFloor
 }
 
 // Kept implements script.Host. Neither the script's pending journal records nor the buffers of clients are its own memory.
@@ -47,9 +58,9 @@ func (r *runner) committed() bool {
 
 // Extend implements script.Budget.
 func (r *runner) Extend(held, more int64) (int64, error) {
-	r.extended = true
+	r.extended = r.extended || held > 2*budgetStep || more > 2*budgetStep
 	// Tables and buffers grow by doubling, so the next allocation can be a large part of what is held already.
-	ceiling := max(scriptMemory, held+r.spare()-held/2)
+	ceiling := max(budgetFloor, held/2+r.spare())
 	limit := r.limit.Int()
 	if limit > 0 && limit <= ceiling && !r.committed() {
 		if more > limit-held {

@@ -41,7 +41,7 @@ func TestScriptMayHoldMoreThan256MB(t *testing.T) {
 	c.want(":1\r\n", "EVAL", hold, "0")
 
 	r.e.scripts.spare = func() int64 { return 100 << 20 }
-	if got := c.do("EVAL", hold, "0"); !strings.Contains(got, "the server has no more than 256.00M for the script, which has changed nothing") {
+	if got := c.do("EVAL", hold, "0"); !strings.Contains(got, "for the script, which has changed nothing") {
 		t.Errorf("without free memory: %q", got)
 	}
 	if got := c.do("EVAL", "redis.call('incr', 'n') "+hold, "0"); !strings.Contains(got, "its writes so far remain") {

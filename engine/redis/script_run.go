@@ -41,7 +41,7 @@ type runner struct {
 	first    [][]byte // copy of the first record, until there is a second
 	firstDB  int
 	written  atomic.Bool
-	extended bool   // it has outgrown its initial memory limit
+	extended bool   // it has used so much memory that its end is worth a garbage collection
 	counted  string // the latest error of its commands, which is in the statistics already
 
 	// For the list of running scripts, under mu.

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	scriptMemory = 256 << 20 // bytes of heap that a script gets without a check for free memory, and a library for loading
+	scriptMemory = 256 << 20 // bytes by which loading a library may make the heap grow
 	keepStates   = 16        // interpreters of each kind that wait for work
 )
 
