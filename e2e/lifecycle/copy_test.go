@@ -151,7 +151,9 @@ func TestCopyIntoAndOutOfACluster(t *testing.T) {
 	var nodes []string
 	for range 3 {
 		port := harness.FreeNodePort(t)
-		nodes = append(nodes, harness.Start(t, "redis", harness.Bin(t), port, "--port="+strconv.Itoa(port), "--cluster-enabled=yes", "--save=").Addr)
+		node := harness.Start(t, "redis", harness.Bin(t), port, "--port="+strconv.Itoa(port), "--cluster-enabled=yes", "--save=")
+		node.AwaitReady(t)
+		nodes = append(nodes, node.Addr)
 	}
 	if out, err := exec.CommandContext(t.Context(), harness.Bin(t), append([]string{"cluster", "create"}, nodes...)...).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
