@@ -188,7 +188,7 @@ func (r *replica) once(ctx context.Context) error {
 	defer context.AfterFunc(ctx, func() { link.Close() })()
 	conn := psync.New(link, patience)
 	at := r.position()
-	hello := psync.Hello{User: conf.Get("masteruser"), Password: conf.Get("masterauth"), Port: int(conf.Int("port")), ID: at.ID, Offset: at.End}
+	hello := psync.Hello{User: conf.Get("masteruser"), Password: conf.Get("masterauth"), Alternate: conf.Get("masterauth-alternate"), Port: int(conf.Int("port")), ID: at.ID, Offset: at.End}
 	var history lineage
 	if r.e.group.on {
 		var refused bool

@@ -15,6 +15,7 @@ import (
 // Hello is a replica that comes to its primary.
 type Hello struct {
 	User, Password string // Password "": it does not log in
+	Alternate      string // a second password, tried if the primary refuses Password; "": none
 	Port           int
 	Address        string // "": the one that the primary sees
 
@@ -109,20 +110,29 @@ func (c *Conn) enter(h *Hello) error {
 	if h.Password == "" {
 		return nil
 	}
-	words := []string{"AUTH", h.Password}
-	if h.User != "" {
-		words = []string{"AUTH", h.User, h.Password}
+	text, err = c.auth(h.User, h.Password)
+	if err == nil && text[0] == '-' && h.Alternate != "" {
+		text, err = c.auth(h.User, h.Alternate)
 	}
-	if err := c.say(words...); err != nil {
-		return err
-	}
-	if text, err = c.line(); err != nil {
+	if err != nil {
 		return err
 	}
 	if text[0] == '-' {
 		return refusal("AUTH", text)
 	}
 	return nil
+}
+
+// auth sends AUTH and returns the reply.
+func (c *Conn) auth(user, password string) (string, error) {
+	words := []string{"AUTH", password}
+	if user != "" {
+		words = []string{"AUTH", user, password}
+	}
+	if err := c.say(words...); err != nil {
+		return "", err
+	}
+	return c.line()
 }
 
 // ValkeyVersion is the newest Valkey whose snapshots can be read. A primary of that make writes for the version that its replica tells, and to an older one no fields that

@@ -246,7 +246,7 @@ func (l *link) once() error {
 	l.enter(stageHandshake)
 	log := l.e.changelog.Log
 	history, s := log.History(), l.e.settings
-	hello := psync.Hello{User: s.Get("masteruser"), Password: s.Get("masterauth"), Port: l.f.ownPort(), Address: s.Get("replica-announce-ip"), Failover: l.failover, Restore: l.restore,
+	hello := psync.Hello{User: s.Get("masteruser"), Password: s.Get("masterauth"), Alternate: s.Get("masterauth-alternate"), Port: l.f.ownPort(), Address: s.Get("replica-announce-ip"), Failover: l.failover, Restore: l.restore,
 		Odd: func(what string) { l.e.log.Info("(Non critical) " + what) }}
 	if m := l.e.group.Present(); m != nil {
 		hello.Address, hello.Port = m.Host(), m.Port() // by which the group knows this server

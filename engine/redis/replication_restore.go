@@ -130,7 +130,7 @@ func (e *Engine) furthest(names []string) (best string) {
 			continue
 		}
 		c := psync.New(conn, func() time.Duration { return restoreLook })
-		if at, err := c.Offset(&psync.Hello{User: e.settings.Get("masteruser"), Password: e.settings.Get("masterauth")}); err == nil && at > most {
+		if at, err := c.Offset(&psync.Hello{User: e.settings.Get("masteruser"), Password: e.settings.Get("masterauth"), Alternate: e.settings.Get("masterauth-alternate")}); err == nil && at > most {
 			best, most = name, at
 		}
 		_ = c.Close()

@@ -105,7 +105,7 @@ func (f *slotFetch) connect() error {
 	}
 	f.conn = psync.New(conn, j.m.e.replicaPatience)
 	j.hangUpWith(func() { _ = conn.Close() })
-	if err = f.conn.FetchSlots(&psync.Hello{User: s.Get("masteruser"), Password: s.Get("masterauth")}, j.id); err != nil {
+	if err = f.conn.FetchSlots(&psync.Hello{User: s.Get("masteruser"), Password: s.Get("masterauth"), Alternate: s.Get("masterauth-alternate")}, j.id); err != nil {
 		_ = conn.Close()
 	}
 	return err
