@@ -76,7 +76,7 @@ func memcachedRows() []Row {
 		{Name: "cluster-version", Kind: Int(1, math.MaxInt64), Default: "1", Engines: Memcached, Live: true,
 			Doc: "Version of that list, which clients compare. A list that changes without it gets the next one."},
 		{Name: "cluster-changes", Kind: Enum("no", "local", "yes"), Default: "local", Engines: Memcached, Live: true,
-			Doc: "Who may change the list by `config set` and `config delete`: nobody; `local`: clients of this machine and those that have authenticated; or everybody who may send commands."},
+			Doc: "Who may change the list by `config set` and `config delete`: nobody; `local`: clients of this machine and those that have authenticated; or everybody who may send commands. It also guards `group leave` and `group takeover`."},
 		{Name: "enable-sasl", Kind: Bool(), Default: "no", Engines: Memcached, Memcached: "-S",
 			Doc: "Clients must authenticate with SASL PLAIN over the binary protocol; the text protocol is not spoken."},
 		{Name: "sasl-password-file", Kind: Text("path", nil), Engines: Memcached, Memcached: "environment MEMCACHED_SASL_PWDB",

@@ -56,7 +56,7 @@ func persistRows() []Row {
 		moot("replica-ignore-disk-write-errors", Bool(), "no", "Go on when a replica cannot write to its disk; here it always does."),
 		moot("replica-lazy-flush", Bool(), "no", "Free the old data in the background after a full copy; here that is always so.").with("slave-lazy-flush"),
 		works("replica-accept-empty", Bool(), "no", "On a replica: drop all data if the primary has restarted without any; with `no` that happens only after `REPLICAOF`. On a primary: start without data instead of getting it back from its replicas."),
-		works("repl-discarded-copies", Int(0, i32), "3", "Before a full sync replaces data that the primary may lack, a member of a group or cluster saves it in dir as `discarded-*.rdb`. This many of the newest copies are kept. If a copy cannot be written, the full sync is refused; 0: sync without saving a copy."),
+		works("repl-discarded-copies", Int(0, i32), "3", "Before a full sync replaces data that the primary may lack, a member of a group or cluster saves it in dir as `discarded-*.rdb` (memcached: `discarded-*.txt`). This many of the newest copies are kept. If a copy cannot be written, the full sync is refused; 0: sync without saving a copy.").both(),
 		works("repl-backlog-size", Mem(1, i64), "1mb", "Memory for the latest changes, from which replicas that were away catch up. At least 16 MB are used, or a 20th of maxmemory if that is less. Older changes come from the disk."),
 		works("repl-backlog-ttl", Int(0, i64), "3600", "Seconds for which these changes are kept while there is no replica; 0: for ever."),
 		works("repl-timeout", Int(1, i32), "60", "Seconds after which a silent connection between primary and replica is closed, also if the replica does not read what it is sent.").both(),

@@ -96,7 +96,7 @@ func TestGreet(t *testing.T) {
 			hello:   Hello{ID: idA, Offset: 141, Ask: true, Failover: true},
 			answers: []string{"+PONG\r\n", "$" + strconv.Itoa(len(info)) + "\r\n" + info + "\r\n", "+OK\r\n", "+OK\r\n", "+OK\r\n", "+FULLRESYNC " + idB + " 900\r\n"},
 			asked:   []string{"PING", "INFO replication", "REPLCONF listening-port 0", "REPLCONF capa eof capa psync2 capa rdb12", "REPLCONF version " + ValkeyVersion, "PSYNC " + idA + " 142 FAILOVER"},
-			want:    Answer{Full: true, ID: idB, Offset: 900, Forked: 100, Known: true},
+			want:    Answer{Full: true, ID: idB, Offset: 900, Forked: 100, Known: true, askedID: idB},
 		},
 		"INFO is forbidden": {
 			hello:   Hello{ID: idA, Ask: true},

@@ -28,6 +28,8 @@ type membership struct {
 	led       bool   // this server was the last primary that it heard of; as the next
 	announced string // where the primary is that clients were last told of; the member's goroutine for roles has it
 
+	operator atomic.Pointer[engine.Conn] // waits for the reply to SENTINEL LEAVE or TAKEOVER, and is not sent away
+
 	durability *config.Value            // replication-durability
 	needed     atomic.Pointer[[]string] // replicas that have to have a change before it is safe
 	safe       atomic.Uint64            // up to where they do
@@ -168,6 +170,7 @@ func (e *Engine) sendAway() {
 		const why = "another server is the primary of the group"
 		c, ok := conn.Session().(*client)
 		switch class := classOf(conn); {
+		case conn == e.group.operator.Load():
 		case ok && class == classSubscriber:
 			conn.Post(func(*engine.Worker) { c.close(why) })
 		case ok && class == classNormal:

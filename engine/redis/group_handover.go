@@ -130,6 +130,8 @@ func (c *client) orderMember(order func() error) error {
 	if string(c.args[2]) != c.e.settings.Get("group") {
 		return errNoMaster
 	}
+	c.e.group.operator.Store(c.conn)
+	defer c.e.group.operator.CompareAndSwap(c.conn, nil)
 	return c.alter(order)
 }
 

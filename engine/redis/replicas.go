@@ -120,7 +120,8 @@ func (r *replicas) rest() (ended bool) {
 	}
 	defer r.stream.Unlock()
 	r.mu.Lock()
-	busy := len(r.list) > 0 || time.Since(r.alone) < ttl && !r.e.group.single()
+	// Elections compare positions in the history, so it goes on for as long as the group has another server.
+	busy := len(r.list) > 0 || r.e.group.replicas() > 0 || time.Since(r.alone) < ttl && !r.e.group.single()
 	r.mu.Unlock()
 	if busy {
 		return false

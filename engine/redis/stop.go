@@ -110,7 +110,7 @@ func (e *Engine) prepareStop(w stopWish) (err error) {
 	}
 	e.group.stopping(true)
 	if (!w.now || w.failover) && !hasty {
-		e.group.retire()
+		_ = engine.Catch("handover", e.log, func() error { e.group.retire(); return nil }) // the final save does not depend on it
 	}
 	e.holdChanges(true)
 	s.discard.Store(w.nosave)
@@ -119,7 +119,7 @@ func (e *Engine) prepareStop(w stopWish) (err error) {
 	}
 	e.changelog.Hush(changelog.Stopping, true) // replicas would have more than the snapshot, and need all data when this server is back
 	if err = ctx.Err(); err == nil {
-		err = e.saveForEnd(ctx, w)
+		err = engine.Catch("shutdown", e.log, func() error { return e.saveForEnd(ctx, w) })
 	}
 	if err != nil && (!w.force || ctx.Err() != nil) {
 		s.mu.Lock()

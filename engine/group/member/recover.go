@@ -119,6 +119,7 @@ func (s *Membership) TakeOver() error {
 	if m == nil {
 		return errNoMember
 	}
+	m.rest(2 * raftTimeout) // until then a leader that has just been lost still counts
 	for begin := time.Now(); !m.InTouch() && time.Since(begin) < settle && !m.closing(); {
 		m.rest(electionTick) // the voters may only be electing a leader
 	}
