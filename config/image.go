@@ -75,10 +75,7 @@ func ofImage(environ []string, engine Engines) (defaults map[string]string, foun
 		where, text := Where{Layer: FromEnv, Name: name}, values[name]
 		if file := name + "_FILE"; v.setting == "requirepass" && values[file] != "" { // a mounted secret
 			where.Name = file
-			secret, err := os.ReadFile(values[file])
-			if err == nil {
-				secret, err = bom.Strip(secret)
-			}
+			secret, err := bom.ReadFile(values[file])
 			if text = strings.TrimRight(string(secret), "\r\n"); err != nil || text == "" {
 				return nil, nil, &Error{where, v.setting, fmt.Errorf("%s: %w", values[file], cmp.Or(Cause(err), errors.New("it is empty")))}
 			}

@@ -3,7 +3,6 @@
 package config
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -80,12 +79,9 @@ func readWhole(path string) (string, error) {
 // plainText is a file as editors have saved it, without a byte order mark, and with lines where they end with a carriage return alone: else a comment
 // at the top would take all of it.
 func plainText(name string, text []byte) (string, error) {
-	text, err := bom.Strip(text)
+	text, err := bom.Text(text)
 	if err != nil {
 		return "", &Error{Where{Layer: FromFile, File: name, Line: 1}, "", err}
-	}
-	if bytes.IndexByte(text, '\n') < 0 {
-		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
 	}
 	return string(text), nil
 }

@@ -8,9 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/cachesrv/cachesrv/config/bom"
 )
 
 // accessFile has an access key and its secret a line.
@@ -19,7 +20,7 @@ const accessFile = "access-keys"
 // Keys reads the secrets by access key. Without the file there are none, and only this machine may call.
 func Keys(dir string) (map[string]string, error) {
 	path := filepath.Join(dir, accessFile)
-	text, err := os.ReadFile(path)
+	lines, err := bom.ReadLines(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -27,13 +28,10 @@ func Keys(dir string) (map[string]string, error) {
 		return nil, err
 	}
 	keys := map[string]string{}
-	for i, line := range strings.Split(string(text), "\n") {
-		words := strings.Fields(line)
-		if len(words) == 0 || strings.HasPrefix(words[0], "#") {
-			continue
-		}
+	for _, line := range lines {
+		words := strings.Fields(line.Text)
 		if len(words) != 2 {
-			return nil, fmt.Errorf("%s:%d: want an access key and its secret", path, i+1) // the line may be a secret
+			return nil, fmt.Errorf("%s:%d: want an access key and its secret", path, line.Number) // the line may be a secret
 		}
 		keys[words[0]] = words[1]
 	}

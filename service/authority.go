@@ -22,6 +22,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cachesrv/cachesrv/config/bom"
 	"github.com/cachesrv/cachesrv/config/replacing"
 )
 
@@ -177,7 +178,7 @@ func store(certPath, keyPath string, t, by *x509.Certificate, key *ecdsa.Private
 }
 
 func readPEM(path string) ([]byte, error) {
-	text, err := os.ReadFile(path)
+	text, err := bom.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}

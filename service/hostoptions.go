@@ -17,6 +17,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cachesrv/cachesrv/config/bom"
 	"github.com/cachesrv/cachesrv/config/replacing"
 	quorum "github.com/cachesrv/cachesrv/engine/group/member"
 )
@@ -109,7 +110,7 @@ func placeOfHost(o *Options, at HostOptions) (HostOptions, error) {
 // hostSecret reads the secret, which the first host makes.
 func hostSecret(dir string, first bool) (string, error) {
 	path := filepath.Join(dir, secretFile)
-	text, err := os.ReadFile(path)
+	text, err := bom.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) && first {
 		text = []byte(rand.Text() + "\n")
 		err = replacing.File(path, string(text), 0o600)

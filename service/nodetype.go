@@ -9,12 +9,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/cachesrv/cachesrv/config"
+	"github.com/cachesrv/cachesrv/config/bom"
 	"github.com/cachesrv/cachesrv/service/api"
 	"github.com/cachesrv/cachesrv/service/nodetype"
 )
@@ -29,25 +29,22 @@ func (s *Service) nodeTypes() (map[string]int64, error) {
 		all[name] = int64(memory * (1 << 30))
 	}
 	path := filepath.Join(s.options.Dir, nodeTypesFile)
-	text, err := os.ReadFile(path)
+	lines, err := bom.ReadLines(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return all, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	for i, line := range strings.Split(string(text), "\n") {
-		line, _, _ = strings.Cut(line, "#")
-		words := strings.Fields(line)
-		if len(words) == 0 {
-			continue
-		}
+	for _, line := range lines {
+		text, _, _ := strings.Cut(line.Text, "#")
+		words := strings.Fields(text)
 		if len(words) != 2 {
-			return nil, fmt.Errorf("%s:%d: want a name and a size, as in: cache.r6g.large 256mb", path, i+1)
+			return nil, fmt.Errorf("%s:%d: want a name and a size, as in: cache.r6g.large 256mb", path, line.Number)
 		}
 		size, ok := config.ParseMemory(words[1])
 		if !ok || size < smallestNode {
-			return nil, fmt.Errorf("%s:%d: %q is no size of %d MB or more", path, i+1, words[1], smallestNode>>20)
+			return nil, fmt.Errorf("%s:%d: %q is no size of %d MB or more", path, line.Number, words[1], smallestNode>>20)
 		}
 		all[words[0]] = size
 	}

@@ -79,10 +79,7 @@ func (f *accountFlags) add(c *cobra.Command) {
 // whole takes the rest from the file and the environment.
 func (f *accountFlags) whole() (backup.Account, error) {
 	if f.secretFile != "" {
-		text, err := os.ReadFile(f.secretFile)
-		if err == nil {
-			text, err = bom.Strip(text)
-		}
+		text, err := bom.ReadFile(f.secretFile)
 		if err != nil {
 			return backup.Account{}, fmt.Errorf("--s3-secret-file: %s: %w", f.secretFile, config.Cause(err))
 		}

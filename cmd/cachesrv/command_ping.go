@@ -153,7 +153,7 @@ func pingTLS(s *config.Settings, address string) (*tls.Config, error) {
 			key = cert
 		}
 		// Without the certificate the server will say what it thinks of that.
-		if pair, err := tls.LoadX509KeyPair(in(cert), in(key)); err == nil {
+		if pair, err := certs.Pair(in(cert), in(key)); err == nil {
 			c.Certificates = []tls.Certificate{pair}
 		}
 	}

@@ -28,7 +28,7 @@ func keyFrom(file, command string) (crypt.Wrapper, error) {
 			return nil, err
 		}
 		if len(text) != crypt.KeyLen { // of a key in letters; a plain one may begin with any byte
-			if text, err = bom.Strip(text); err != nil {
+			if text, err = bom.Text(text); err != nil {
 				return nil, fmt.Errorf("%s: %w", file, err)
 			}
 		}

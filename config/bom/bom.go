@@ -1,4 +1,4 @@
-// Package bom reads text files as editors on Windows save them: the byte order mark in front is no part of the text, and UTF-16 is named.
+// Package bom reads the text files that users write, as their editors save them: see Text and ReadFile.
 package bom
 
 import (

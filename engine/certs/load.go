@@ -133,7 +133,7 @@ func read(path string) ([]byte, error) {
 	if err != nil {
 		return nil, &FileError{path, cause(err)}
 	}
-	if text, err = bom.Strip(text); err != nil {
+	if text, err = bom.Text(text); err != nil {
 		return nil, &FileError{path, err}
 	}
 	return bytes.ReplaceAll(text, []byte("\ufeff"), nil), nil // files put together have a mark in front of each part

@@ -34,7 +34,7 @@ func parsePasswordFile(data []byte) (*users, error) {
 // parseUsers cuts lines and hands on what is before and behind their first colon. A line without a user or without a
 // password is refused: no file may let somebody in by accident.
 func parseUsers(data []byte, take func(u *users, name, rest []byte)) (*users, error) {
-	data, err := bom.Strip(data)
+	data, err := bom.Text(data)
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func parseUsers(data []byte, take func(u *users, name, rest []byte)) (*users, er
 		var line []byte
 		line, data, _ = bytes.Cut(data, []byte{'\n'})
 		line = bytes.TrimSuffix(line, []byte{'\r'})
-		if len(line) == 0 {
+		if len(line) == 0 || line[0] == '#' { // a user that was commented out must not log in as #user
 			continue
 		}
 		name, rest, found := bytes.Cut(line, []byte{':'})

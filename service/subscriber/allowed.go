@@ -10,9 +10,10 @@ import (
 	"net"
 	"net/mail"
 	"net/url"
-	"os"
 	"path"
 	"strings"
+
+	"github.com/cachesrv/cachesrv/config/bom"
 )
 
 // Allowed is who may be told.
@@ -35,20 +36,16 @@ type relay struct {
 // The first allows an address and all below it. The second allows to send mail to one address by a relay, from another address. Without the file nobody is allowed.
 func Read(file string) (*Allowed, error) {
 	all := &Allowed{mail: map[string]relay{}}
-	text, err := os.ReadFile(file)
+	lines, err := bom.ReadLines(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return all, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	for i, line := range strings.Split(string(text), "\n") {
-		words := strings.Fields(line)
-		if len(words) == 0 || strings.HasPrefix(words[0], "#") {
-			continue
-		}
-		if err := all.add(words); err != nil {
-			return nil, fmt.Errorf("%s:%d: %w", file, i+1, err)
+	for _, line := range lines {
+		if err := all.add(strings.Fields(line.Text)); err != nil {
+			return nil, fmt.Errorf("%s:%d: %w", file, line.Number, err)
 		}
 	}
 	return all, nil

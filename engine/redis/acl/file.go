@@ -54,7 +54,7 @@ func readFile(path string) ([]byte, error) {
 	if err != nil {
 		return nil, cause(err)
 	}
-	return bom.Strip(text)
+	return bom.Text(text)
 }
 
 // cause is the system's word without operation and path, spelled as the C library does.

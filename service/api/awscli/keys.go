@@ -3,15 +3,14 @@
 package awscli
 
 import (
-	"bufio"
 	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
+	"github.com/cachesrv/cachesrv/config/bom"
 	"github.com/cachesrv/cachesrv/service/api"
 )
 
@@ -45,23 +44,15 @@ func findKey(profile string, getenv func(string) string) (api.Key, error) {
 //
 // Profiles without a key of their own are left out.
 func readKeys(path string) (map[string]api.Key, error) {
-	f, err := os.Open(path)
+	lines, err := bom.ReadLines(path)
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close()
 	keys := map[string]api.Key{}
-	profile, number := "", 0
-	for lines := bufio.NewScanner(f); ; {
-		if !lines.Scan() {
-			if err := lines.Err(); err != nil {
-				return nil, fmt.Errorf("%s: %w", path, err)
-			}
-			break
-		}
-		number++
-		line := strings.TrimSpace(lines.Text())
-		if line == "" || line[0] == '#' || line[0] == ';' {
+	profile := ""
+	for _, l := range lines {
+		line, number := l.Text, l.Number
+		if line[0] == ';' {
 			continue
 		}
 		if name, ok := strings.CutPrefix(line, "["); ok {

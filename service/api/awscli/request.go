@@ -14,12 +14,12 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/cachesrv/cachesrv/config/bom"
 	"github.com/cachesrv/cachesrv/service/api"
 )
 
@@ -55,7 +55,7 @@ func newClient(cmd *command, getenv func(string) string) (*client, error) {
 	}
 	secure := &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: cmd.noVerify}
 	if cmd.authority != "" {
-		text, err := os.ReadFile(cmd.authority)
+		text, err := bom.ReadFile(cmd.authority)
 		if err != nil {
 			return nil, err
 		}

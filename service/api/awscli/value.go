@@ -18,6 +18,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cachesrv/cachesrv/config/bom"
 	"github.com/cachesrv/cachesrv/service/api"
 )
 
@@ -96,8 +97,7 @@ func fileOf(word string) (string, error) {
 		}
 		name = filepath.Join(at, rest)
 	}
-	content, err := os.ReadFile(name)
-	return string(content), err
+	return bom.ReadUTF8(name)
 }
 
 // inputJSON reads a whole input. Options win over it.
