@@ -10,6 +10,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httputil"
+	"strings"
 	"time"
 )
 
@@ -38,16 +39,25 @@ func (h *Hosts) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	r.Body, r.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
 	(&httputil.ReverseProxy{
-		Rewrite: func(p *httputil.ProxyRequest) {
-			p.Out.Host, p.Out.URL.Scheme, p.Out.URL.Host = p.In.Host, "http", "leader"
-			p.Out.Header.Set(fromHeader, p.In.RemoteAddr)
-		},
+		Rewrite:   rewriteForLeader,
 		Transport: toLeader{h, body},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
 			h.log.Warn("a request cannot be answered", "error", err)
 			http.Error(w, "The host that leads the service cannot be reached: "+err.Error(), http.StatusServiceUnavailable)
 		},
 	}).ServeHTTP(w, r)
+}
+
+// rewriteForLeader keeps what the leader needs to decide whether the caller is local. ReverseProxy removes the headers
+// that show that a request came through the operator's proxy.
+func rewriteForLeader(p *httputil.ProxyRequest) {
+	p.Out.Host, p.Out.URL.Scheme, p.Out.URL.Host = p.In.Host, "http", "leader"
+	p.Out.Header.Set(fromHeader, p.In.RemoteAddr)
+	for name, values := range p.In.Header {
+		if name == "Forwarded" || strings.HasPrefix(name, "X-Forwarded-") {
+			p.Out.Header[name] = values
+		}
+	}
 }
 
 func (h *Hosts) leading() http.Handler {

@@ -38,11 +38,12 @@ type Subject struct {
 
 // Console is an http.Handler for everything below Base.
 type Console struct {
-	of      Subject
-	frame   *page.Frame
-	logins  *page.Sessions[account]
-	history *history
-	handler http.Handler
+	of       Subject
+	frame    *page.Frame
+	logins   *page.Sessions[account]
+	throttle *page.Throttle
+	history  *history
+	handler  http.Handler
 }
 
 // New makes the pages and begins to keep figures until Close.
@@ -50,6 +51,7 @@ func New(of Subject, log hclog.Logger) *Console {
 	log = log.Named("console")
 	c := &Console{of: of, logins: &page.Sessions[account]{Cookie: "console-" + of.Engine, Path: Base, Now: time.Now}}
 	c.frame = page.NewFrame(Base, pages, template.FuncMap{"quote": quote, "short": short}, log)
+	c.throttle = page.NewThrottle(log)
 	c.history = newHistory(of.Samples, pictures[of.Engine])
 	routes := http.NewServeMux()
 	c.frame.Static(routes)

@@ -55,7 +55,16 @@ func (c *Console) logIn(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	s, err := c.connect(r, by)
+	failure := ""
+	if err == nil {
+		s.close()
+	} else if errors.Is(err, errLogin) {
+		failure = "wrong user name or password"
+	}
 	switch {
+	case !c.throttle.Admit(r, failure):
+		c.askLogin(w, r, page.TooManyLogins)
+		return
 	case errors.Is(err, errLogin):
 		c.askLogin(w, r, "The server does not know this name with this password.")
 		return
@@ -63,7 +72,6 @@ func (c *Console) logIn(w http.ResponseWriter, r *http.Request) {
 		c.askLogin(w, r, sentence(err))
 		return
 	}
-	s.close()
 	c.logins.Begin(w, r, by)
 	http.Redirect(w, r, Base+"/", http.StatusSeeOther)
 }

@@ -59,6 +59,7 @@ var (
 	serialization         = Fault{"", "SerializationException", http.StatusBadRequest}
 	requestTooLarge       = Fault{"", "RequestEntityTooLarge", http.StatusRequestEntityTooLarge}
 	accessDenied          = Fault{"", "AccessDenied", http.StatusForbidden}
+	throttling            = Fault{"", "Throttling", http.StatusTooManyRequests}
 	missingToken          = Fault{"", "MissingAuthenticationToken", http.StatusForbidden}
 	incompleteSignature   = Fault{"", "IncompleteSignature", http.StatusBadRequest}
 	invalidClientToken    = Fault{"", "InvalidClientTokenId", http.StatusForbidden}

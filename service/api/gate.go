@@ -6,6 +6,7 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -15,6 +16,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/cachesrv/cachesrv/engine/console/page"
 )
 
 // clockSkew is how far a caller's clock may be off, and how long a request that somebody overheard could be sent again.
@@ -22,10 +25,18 @@ const clockSkew = 15 * time.Minute
 
 // admit gives the reason why a request is refused, nil if it is not.
 func (s *Server) admit(r *http.Request, body []byte) error {
-	if len(s.options.Keys) > 0 {
-		return s.checkSignature(r, body, time.Now())
+	if len(s.options.Keys) == 0 {
+		return checkLocal(r)
 	}
-	return checkLocal(r)
+	err, failure := s.checkSignature(r, body, time.Now()), ""
+	var refusal *Error
+	if errors.As(err, &refusal) {
+		failure = refusal.Code // the message may quote a secret that was sent in place of the key
+	}
+	if !s.throttle.Admit(r, failure) {
+		return throttling.New(page.TooManyLogins)
+	}
+	return err
 }
 
 // checkLocal lets in what comes from this machine. A browser here may run pages of any site, so neither those may call, nor names that
@@ -34,6 +45,9 @@ func checkLocal(r *http.Request) error {
 	peer, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil || !peer.Addr().Unmap().IsLoopback() {
 		return accessDenied.New("Without keys this service answers only to the machine that it runs on. Configure keys to call it from elsewhere.")
+	}
+	if page.Proxied(r) {
+		return accessDenied.New("Without keys this service does not answer requests that came through a proxy. Configure keys to call it from elsewhere.")
 	}
 	if !loopbackHost(r.Host) {
 		return accessDenied.New("Without keys this service answers only under localhost and 127.0.0.1, not as %q.", r.Host)

@@ -1,12 +1,16 @@
 package api
 
 import (
+	"bytes"
 	"encoding/hex"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
 )
 
 const describe = "Action=DescribeServiceUpdates&Version=2015-02-02"
@@ -27,6 +31,11 @@ func TestWithoutKeysOnlyThisMachineCalls(t *testing.T) {
 		{"127.0.0.1:9", "localhost.example", "", "", 403},
 		{"127.0.0.1:9", "localhost:4566", "Origin", "http://other.example", 403},
 		{"127.0.0.1:9", "localhost:4566", "Origin", "null", 403},
+		{"127.0.0.1:9", "localhost:4566", "X-Forwarded-For", "192.0.2.1", 403},
+		{"127.0.0.1:9", "localhost:4566", "X-Forwarded-Proto", "https", 403},
+		{"127.0.0.1:9", "localhost:4566", "Forwarded", "for=192.0.2.1", 403},
+		{"127.0.0.1:9", "localhost:4566", "X-Real-IP", "192.0.2.1", 403},
+		{"127.0.0.1:9", "localhost:4566", "Via", "1.1 proxy", 403},
 		{"127.0.0.1:9", "localhost:4566", "Sec-Fetch-Site", "cross-site", 403},
 	} {
 		status, body := post(t, Table{}, Options{}, describe, func(r *http.Request) {
@@ -90,4 +99,44 @@ func TestWithKeysOnlySignedRequestsAreAnswered(t *testing.T) {
 	if status, _ := post(t, Table{}, options, describe+"&ServiceUpdateName=x", sign("KEY", "secret", time.Now())); status != 403 {
 		t.Errorf("a changed body is answered with %d", status)
 	}
+}
+
+func TestFailedLoginsAreSlowedAndLogged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log bytes.Buffer
+		s := NewServer(Table{}, Options{Keys: map[string]string{"KEY": "right-secret"}, Log: hclog.New(&hclog.LoggerOptions{Output: &log})})
+		call := func(peer, secret string) (status int, took time.Duration) {
+			r, w, start := httptest.NewRequest(http.MethodPost, "/", strings.NewReader(describe)), httptest.NewRecorder(), time.Now()
+			r.RemoteAddr = peer
+			Sign(r, []byte(describe), Key{ID: "KEY", Secret: secret}, "eu-central-1", "elasticache", start)
+			s.ServeHTTP(w, r)
+			return w.Code, time.Since(start)
+		}
+		for range 12 {
+			call("192.0.2.1:9", "wrong-secret")
+		}
+		if n := strings.Count(log.String(), "Login failed: from=192.0.2.1:9 reason=SignatureDoesNotMatch"); n != 12 {
+			t.Errorf("%d failures are in the log:\n%s", n, &log)
+		}
+		if status, took := call("192.0.2.2:9", "right-secret"); status != 200 || took != 0 {
+			t.Errorf("another address: %d after %v", status, took)
+		}
+		if status, took := call("192.0.2.1:9", "right-secret"); status != 200 || took != time.Second {
+			t.Errorf("the same address: %d after %v", status, took)
+		}
+		statuses := make(chan int)
+		for range 100 {
+			go func() {
+				status, _ := call("192.0.2.1:9", "wrong-secret")
+				statuses <- status
+			}()
+		}
+		count := map[int]int{}
+		for range 100 {
+			count[<-statuses]++
+		}
+		if count[403] != 6 || count[429] != 94 {
+			t.Errorf("100 parallel attempts are answered with %v", count)
+		}
+	})
 }

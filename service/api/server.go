@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/cachesrv/cachesrv/engine/console/page"
 )
 
 // maxRequest is far above what callers send: five hundred shards, each with its slots and zones, take 200 KB.
@@ -31,8 +33,9 @@ type Options struct {
 
 // Server answers the actions of ElastiCache, and of other APIs that were added, over HTTP.
 type Server struct {
-	apis    []served // ElastiCache is the first
-	options Options
+	apis     []served // ElastiCache is the first
+	options  Options
+	throttle *page.Throttle
 }
 
 type served struct {
@@ -45,7 +48,7 @@ func NewServer(table Table, options Options) *Server {
 	if options.Log == nil {
 		options.Log = hclog.NewNullLogger()
 	}
-	return (&Server{options: options}).Add(ElastiCache, table)
+	return (&Server{options: options, throttle: page.NewThrottle(options.Log)}).Add(ElastiCache, table)
 }
 
 // Add has the server answer another API too, before it serves its first request.

@@ -28,12 +28,13 @@ var pages embed.FS
 
 // Console is an http.Handler for everything below Base.
 type Console struct {
-	api     *api.Server
-	latest  func() map[string]metrics.Glance
-	keys    map[string]string
-	frame   *page.Frame
-	logins  *page.Sessions[string] // the access key
-	handler http.Handler
+	api      *api.Server
+	latest   func() map[string]metrics.Glance
+	keys     map[string]string
+	frame    *page.Frame
+	logins   *page.Sessions[string] // the access key
+	throttle *page.Throttle
+	handler  http.Handler
 }
 
 // New makes the pages. latest gives a glance at each cache, by its name in CloudWatch. keys are secrets by access key, as callers of the API have them; without any, only
@@ -41,6 +42,7 @@ type Console struct {
 func New(of *api.Server, latest func() map[string]metrics.Glance, keys map[string]string, log hclog.Logger) *Console {
 	c := &Console{api: of, latest: latest, keys: keys, logins: &page.Sessions[string]{Cookie: "console-service", Path: Base, Now: time.Now}}
 	c.frame = page.NewFrame(Base, pages, template.FuncMap{"ago": ago}, log.Named("console"))
+	c.throttle = page.NewThrottle(log.Named("console"))
 	routes := http.NewServeMux()
 	c.frame.Static(routes)
 	for path, show := range map[string]func(*visit) error{
@@ -105,7 +107,15 @@ func (c *Console) askLogin(w http.ResponseWriter, status int, problem string) {
 func (c *Console) logIn(w http.ResponseWriter, r *http.Request) {
 	key := r.PostFormValue("key")
 	secret, known := c.keys[key]
+	failure := ""
 	if same := subtle.ConstantTimeCompare([]byte(secret), []byte(r.PostFormValue("secret"))); same == 0 || !known || secret == "" {
+		failure = "wrong access key or secret"
+	}
+	if !c.throttle.Admit(r, failure) {
+		c.askLogin(w, http.StatusTooManyRequests, page.TooManyLogins)
+		return
+	}
+	if failure != "" {
 		c.askLogin(w, http.StatusUnauthorized, "The service does not know this access key with this secret.")
 		return
 	}

@@ -6,6 +6,8 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"slices"
+	"strings"
 )
 
 // FromHere tells whether a browser on this machine asks for a page of this machine. The name in the request counts too: another site's name may lead here, whose
@@ -15,10 +17,8 @@ func FromHere(r *http.Request) bool {
 	if err != nil || !peer.Addr().Unmap().IsLoopback() {
 		return false
 	}
-	for _, name := range []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Real-Ip", "Via"} {
-		if r.Header.Get(name) != "" {
-			return false
-		}
+	if Proxied(r) {
+		return false
 	}
 	host, _, err := net.SplitHostPort(r.Host)
 	if err != nil {
@@ -26,4 +26,14 @@ func FromHere(r *http.Request) bool {
 	}
 	at, err := netip.ParseAddr(host)
 	return host == "localhost" || err == nil && at.IsLoopback()
+}
+
+// Proxied reports whether a reverse proxy has forwarded the request, in which case the peer's address is not the client's.
+func Proxied(r *http.Request) bool {
+	for name := range r.Header {
+		if strings.HasPrefix(name, "X-Forwarded-") || slices.Contains([]string{"Forwarded", "Via", "X-Real-Ip", "True-Client-Ip", "Cf-Connecting-Ip"}, name) {
+			return true
+		}
+	}
+	return false
 }

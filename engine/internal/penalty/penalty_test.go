@@ -1,6 +1,6 @@
 // Waiting after failed logins: how it grows, ends and is bounded.
 
-package acl
+package penalty
 
 import (
 	"encoding/binary"

@@ -1,6 +1,5 @@
-// Penalties: how long an address waits before its next login after some that failed.
-
-package acl
+// Package penalty computes how long an address waits before its next login after some that failed.
+package penalty
 
 import (
 	"net/netip"
