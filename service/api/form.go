@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 )
 
 // parameter is one value of a form. A decoder goes down its name, as in Tags.Tag.1.Key.
@@ -189,6 +190,9 @@ func setValue(v reflect.Value, text string) (wanted string) {
 	}
 	switch v.Kind() {
 	case reflect.String:
+		if !utf8.ValidString(text) { // records are JSON, which would replace the bytes silently
+			return "text in UTF-8"
+		}
 		v.SetString(text)
 	case reflect.Int, reflect.Int64:
 		size := 32 // as in the models

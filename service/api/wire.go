@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/fxamacker/cbor/v2"
 )
@@ -47,6 +48,9 @@ func wireOf(r *http.Request) *wire {
 }
 
 func readForm(_ *http.Request, body []byte) (version, action string, input url.Values, err error) {
+	if bytes.Count(body, []byte("&")) >= maxValues {
+		return "", "", nil, tooManyValues()
+	}
 	form, err := url.ParseQuery(string(body))
 	if err != nil {
 		return "", "", nil, malformedQuery.New("The body is not a form: %v", err)
@@ -57,6 +61,12 @@ func readForm(_ *http.Request, body []byte) (version, action string, input url.V
 // X-Amz-Target: GraniteServiceVersion20100801.GetMetricData
 func readJSON(r *http.Request, body []byte) (target, action string, input url.Values, err error) {
 	target, action, _ = strings.Cut(r.Header.Get("X-Amz-Target"), ".")
+	if jsonTokens(body) > maxTokens {
+		return "", "", nil, tooManyValues()
+	}
+	if !utf8.Valid(body) { // the decoder would replace the bytes silently
+		return "", "", nil, serialization.New("The body is not UTF-8.")
+	}
 	d := json.NewDecoder(bytes.NewReader(body))
 	d.UseNumber()
 	var tree map[string]any
@@ -75,6 +85,9 @@ func readCBOR(r *http.Request, body []byte) (target, action string, input url.Va
 	path := strings.Split(r.URL.Path, "/")
 	if len(path) != 5 || path[1] != "service" || path[3] != "operation" {
 		return "", "", nil, invalidAction.New("The path %q names no service and operation.", r.URL.Path)
+	}
+	if cborTokens(body) > maxTokens {
+		return "", "", nil, tooManyValues()
 	}
 	var tree map[string]any
 	if len(body) > 0 {
@@ -106,6 +119,9 @@ type flattener struct {
 func (f *flattener) add(name string, value any, depth int) error {
 	if depth > maxDepth {
 		return serialization.New("The input is nested more than %d times.", maxDepth)
+	}
+	if len(f.form) >= maxValues {
+		return tooManyValues()
 	}
 	if f.names += len(name); f.names > maxNames {
 		return serialization.New("The names of all members take more than %d bytes.", maxNames)

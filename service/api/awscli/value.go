@@ -17,6 +17,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/cachesrv/cachesrv/config/bom"
 	"github.com/cachesrv/cachesrv/service/api"
@@ -88,6 +89,9 @@ func parseJSON(text string) (any, error) {
 func fileOf(word string) (string, error) {
 	name, ok := strings.CutPrefix(word, "file://")
 	if !ok {
+		if !utf8.ValidString(word) {
+			return "", errors.New("the argument is not UTF-8")
+		}
 		return word, nil
 	}
 	if rest, home := strings.CutPrefix(name, "~/"); home {
