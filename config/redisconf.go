@@ -222,5 +222,5 @@ func maskLine(line string) string {
 	if r := Find(strings.Trim(line[:end], `"'`)); r != nil && (r.Secret || r.Name == "user") {
 		return line[:end] + " ***"
 	}
-	return line
+	return RedactURL(line)
 }

@@ -85,12 +85,12 @@ func (r *Row) Env() string {
 	return "CACHESRV_" + strings.ToUpper(strings.ReplaceAll(r.Name, "-", "_"))
 }
 
-// Show gives a value as it may be shown: a secret is masked.
+// Show gives a value as it may be shown: a secret is masked, and so are the credentials in a URL.
 func (r *Row) Show(value string) string {
 	if r.Secret && value != "" {
 		return "***"
 	}
-	return value
+	return RedactURL(value)
 }
 
 // table is all rows and where to find them by name; it is built once and never changes.

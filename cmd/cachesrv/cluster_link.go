@@ -63,7 +63,7 @@ const clusterPatience = 30 * time.Second
 
 func checkAddress(address string) error {
 	if _, _, err := net.SplitHostPort(address); err != nil {
-		return fmt.Errorf("%s: a node is named by host:port", address)
+		return fmt.Errorf("%s: a node is named by host:port", config.RedactURL(address))
 	}
 	return nil
 }

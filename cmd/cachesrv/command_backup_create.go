@@ -3,12 +3,15 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"net"
+	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -43,7 +46,7 @@ A transfer that failed goes on with --resume: the snapshot lies in the spool unt
 	f := &createFlags{backupFlags: addBackupFlags(c), layout: backup.Layout{LogDir: "appendonlydir", Log: "appendonly.aof", Snapshot: "dump.rdb", Lock: backup.LogLock}}
 	f.addTransferFlags(c)
 	flags := c.Flags()
-	flags.StringVar(&f.addr, "addr", "127.0.0.1:6379", "address of the server")
+	flags.StringVar(&f.addr, "addr", "127.0.0.1:6379", "address of the server: host:port, or redis://user:password@host:port (rediss:// for TLS)")
 	flags.StringVar(&f.socket, "socket", "", "unix socket of the server, in place of an address")
 	flags.StringVar(&f.user, "user", "", "name to log in with")
 	flags.StringVar(&f.password, "password", "", "password; better in the environment as REDISCLI_AUTH")
@@ -151,6 +154,9 @@ func (f *createFlags) draft(ctx context.Context, store backup.Store, meter *back
 }
 
 func (f *createFlags) server() (backup.Server, error) {
+	if err := f.expandURL(); err != nil {
+		return backup.Server{}, err
+	}
 	s := backup.Server{Network: "tcp", Address: withPort(f.addr), User: f.user, Password: f.password}
 	if f.socket != "" {
 		s.Network, s.Address = "unix", f.socket
@@ -161,6 +167,31 @@ func (f *createFlags) server() (backup.Server, error) {
 	var err error
 	s.TLS, err = f.secure.config(f.addr)
 	return s, err
+}
+
+// expandURL turns a URL in --addr into the flags that it stands for; flags that were given take precedence. A database
+// number is accepted and has no effect, since a backup has all databases.
+func (f *createFlags) expandURL() error {
+	text := f.addr
+	if !strings.Contains(text, "://") {
+		if !strings.Contains(text, "@") {
+			return nil
+		}
+		text = "redis://" + text
+	}
+	u, err := url.Parse(text) // its error quotes the password
+	if err != nil || u.Hostname() == "" || u.RawQuery != "" || u.Fragment != "" || strings.Trim(u.Path, "/0123456789") != "" ||
+		!slices.Contains([]string{"redis", "rediss", "valkey", "valkeys"}, u.Scheme) {
+		return fmt.Errorf("--addr=%s: want host:port or redis://user:password@host:port, with special characters percent-encoded", config.RedactURL(text))
+	}
+	user := u.User.Username()
+	password, hasUser := u.User.Password()
+	if !hasUser { // as in redis-cli, a single word is the password
+		user, password = "", user
+	}
+	f.addr, f.user, f.password = u.Host, cmp.Or(f.user, user), cmp.Or(f.password, password)
+	f.secure.on = f.secure.on || u.Scheme == "rediss" || u.Scheme == "valkeys"
+	return nil
 }
 
 // hostOf is the name that the server's certificate must have.

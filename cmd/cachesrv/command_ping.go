@@ -76,6 +76,9 @@ func pingOf(s *config.Settings, args []string) (*ping, error) {
 	switch {
 	case len(args) == 1:
 		address, asked := strings.CutPrefix(args[0], "tls://")
+		if strings.Contains(address, "://") || strings.Contains(address, "@") && !strings.Contains(address, "/") {
+			return nil, errors.New("an address is host:port, tls://host:port or the path of a socket; a password goes into REDISCLI_AUTH")
+		}
 		p.address, secure = address, secure || asked
 		p.either = s.Source("engine").Layer == config.FromDefault
 		if strings.Contains(address, "/") {

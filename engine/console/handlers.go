@@ -287,6 +287,7 @@ func rowOf(name, value string) settingRow {
 	s := settingRow{Name: name, Value: value}
 	if r := config.Find(name); r != nil {
 		s.Value, s.Doc, s.Live, s.Secret, s.Choices = r.Show(value), markdown.ReplaceAllString(r.Doc, "$1$2"), r.Changeable(), r.Secret, r.Choices()
+		s.Secret = s.Secret || s.Value != value // the form must not send a masked URL back
 	}
 	return s
 }

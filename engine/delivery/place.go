@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/cachesrv/cachesrv/config"
 )
 
 // open reads a destination: a path, syslog or syslog://host, http:// or https://. The name is it without a password.
@@ -29,11 +31,11 @@ func open(destination string, json bool) (to place, name string, err error) {
 	}
 	u, err := url.Parse(destination)
 	if err != nil || u.Host == "" {
-		return nil, "", fmt.Errorf("%q is no address", destination)
+		return nil, "", fmt.Errorf("%q is no address", config.RedactURL(destination))
 	}
 	switch u.Scheme {
 	case "http", "https":
-		return newWeb(u, json), u.Redacted(), nil
+		return newWeb(u, json), config.RedactURL(destination), nil
 	case "syslog":
 		port := u.Port()
 		if port == "" {
@@ -41,7 +43,7 @@ func open(destination string, json bool) (to place, name string, err error) {
 		}
 		return &syslog{network: "udp", address: net.JoinHostPort(u.Hostname(), port), ident: "cachesrv", facility: facilities["user"]}, destination, nil
 	}
-	return nil, "", fmt.Errorf("%q: want a path, syslog, syslog://host, http:// or https://", destination)
+	return nil, "", fmt.Errorf("%q: want a path, syslog, syslog://host, http:// or https://", config.RedactURL(destination))
 }
 
 // file appends to a file, which is opened for each batch: so it may be renamed at any time.

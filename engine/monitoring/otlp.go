@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/stat"
 )
@@ -32,7 +33,7 @@ const pushTime = 10 * time.Second
 func (s *Server) Push(of Subject, to Collector) error {
 	u, err := url.Parse(to.Address)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return fmt.Errorf("%q is no address of a collector: want http://host:4318", to.Address)
+		return fmt.Errorf("%q is no address of a collector: want http://host:4318", config.RedactURL(to.Address))
 	}
 	if u.Path == "" || u.Path == "/" {
 		u.Path = "/v1/metrics"
@@ -43,7 +44,7 @@ func (s *Server) Push(of Subject, to Collector) error {
 		Transport:     &http.Transport{MaxIdleConns: 1, IdleConnTimeout: 2 * max(to.Every, time.Second)},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
-	s.log.Info("Metrics by OTLP", "address", u.Redacted(), "every", to.Every.String())
+	s.log.Info("Metrics by OTLP", "address", config.RedactURL(u.String()), "every", to.Every.String())
 	engine.Go("otlp", s.log, p.run)
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/core/vfs"
 )
 
@@ -75,12 +76,14 @@ func OpenStore(target string, a Account) (Store, error) {
 	switch {
 	case target == "":
 		return nil, fmt.Errorf("no target: %w", ErrTarget)
+	case is && scheme == "s3" && strings.Contains(strings.SplitN(rest, "/", 2)[0]+a.Endpoint, "@"):
+		return nil, fmt.Errorf("%s: the target and the endpoint take no credentials; pass the access key and its secret separately", config.RedactURL(target))
 	case is && scheme == "s3":
 		return openS3(rest, a)
 	case is && scheme == "file":
 		target = rest
 	case is:
-		return nil, fmt.Errorf("%q: %w", target, ErrTarget)
+		return nil, fmt.Errorf("%q: %w", config.RedactURL(target), ErrTarget)
 	}
 	dir, err := filepath.Abs(target)
 	if err != nil {

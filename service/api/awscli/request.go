@@ -19,6 +19,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/config/bom"
 	"github.com/cachesrv/cachesrv/service/api"
 )
@@ -46,7 +47,7 @@ func newClient(cmd *command, getenv func(string) string) (*client, error) {
 	}
 	at, err := url.Parse(c.endpoint)
 	if err != nil || at.Host == "" || at.Scheme != "http" && at.Scheme != "https" {
-		return nil, fmt.Errorf("Invalid endpoint: %s", c.endpoint) //nolint:staticcheck // the original's words
+		return nil, fmt.Errorf("Invalid endpoint: %s", config.RedactURL(c.endpoint)) //nolint:staticcheck // the original's words
 	}
 	if !cmd.noSign {
 		if c.key, err = findKey(cmd.profile, getenv); err != nil {
