@@ -3,10 +3,13 @@
 package api
 
 import (
-	"cmp"
+	"encoding/base64"
+	"fmt"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 const (
@@ -59,42 +62,79 @@ func (p *Paging) cut(in, out any) error {
 	if limit < 1 || limit > pageMost {
 		return InvalidParameterValueException.New("The parameter %s must be from 1 to %d, not %d.", p.Limit, pageMost, limit)
 	}
-	list := to.FieldByName(p.List)
-	begin := 0
-	if marker := from.FieldByName(p.Marker).String(); marker != "" {
-		var ok bool
-		if begin, ok = after(list, marker); !ok {
-			return InvalidParameterValueException.New("The parameter %s is not one that this service gave: %s.", p.Marker, strconv.Quote(marker))
-		}
+	list, marker := to.FieldByName(p.List), from.FieldByName(p.Marker).String()
+	if marker == "" && list.Len() <= limit {
+		return nil // a single page keeps the order that the action chose
 	}
-	end := min(begin+limit, list.Len())
-	if end < list.Len() {
-		to.FieldByName(p.Marker).SetString(strconv.Itoa(end) + "/" + identity(list.Index(end-1)))
+	entries := make([]reflect.Value, list.Len())
+	for i := range entries {
+		entries[i] = list.Index(i)
 	}
-	list.Set(list.Slice(begin, end))
+	entries, next, ok := Page(entries, sortKey, marker, limit)
+	if !ok {
+		return InvalidParameterValueException.New("The parameter %s is not one that this service gave: %s.", p.Marker, strconv.Quote(marker))
+	}
+	to.FieldByName(p.Marker).SetString(next)
+	list.Set(reflect.Append(reflect.MakeSlice(list.Type(), 0, len(entries)), entries...))
 	return nil
 }
 
-// after finds where the list goes on after a marker, which is how many entries came before it and what the last of them is called.
-// When entries have come or gone meanwhile, the nearest of that name counts.
-func after(list reflect.Value, marker string) (int, bool) {
-	count, name, ok := strings.Cut(marker, "/")
-	at, err := strconv.Atoi(count)
-	if !ok || err != nil || at < 1 {
-		return 0, false
-	}
-	at = min(at, list.Len())
-	for distance := range list.Len() + 1 {
-		for _, i := range []int{at - distance, at + distance} {
-			if i > 0 && i <= list.Len() && identity(list.Index(i-1)) == name {
-				return i, true
-			}
+// sortKey orders records of what happened by time, newest first, and resources by their ARN or name.
+func sortKey(v reflect.Value) string {
+	for _, name := range []string{"Date", "StartTime"} { // of events and scaling activities
+		if at := v.FieldByName(name); at.IsValid() && !v.FieldByName("Schedule").IsValid() {
+			return TimeKey(at.Interface().(time.Time), true)
 		}
 	}
-	return max(at-1, 0), true // it is gone, and what followed has moved up
+	key := v.Field(0).String()
+	for _, name := range []string{"EngineVersion", "ScalableTargetARN", "ScheduledActionARN"} { // where the first member is not unique
+		if part := v.FieldByName(name); part.IsValid() && !v.FieldByName("ARN").IsValid() {
+			key += " " + part.String()
+		}
+	}
+	return key
 }
 
-// identity is what an entry is called: its first member.
-func identity(v reflect.Value) string {
-	return cmp.Or(v.Field(0).String(), "-")
+// TimeKey returns a key for Page that orders entries by time.
+func TimeKey(t time.Time, newestFirst bool) string {
+	n := uint64(t.UnixNano())
+	if newestFirst {
+		n = ^n
+	}
+	return fmt.Sprintf("%016x", n)
+}
+
+const tokenPrefix = "after-"
+
+// Page orders a list by key and returns up to limit entries after a token, and the token of the next page, which is ""
+// at the end. A token holds the last key and not a position, so entries that are added or deleted between two pages
+// make no other entry be skipped or repeated. Entries with equal keys keep their order. ok is false for a token that
+// Page did not return.
+func Page[T any](list []T, key func(T) string, token string, limit int) (entries []T, next string, ok bool) {
+	encoded, prefixed := strings.CutPrefix(token, tokenPrefix)
+	last, err := base64.RawURLEncoding.DecodeString(encoded)
+	if token != "" && (!prefixed || err != nil) {
+		return nil, "", false
+	}
+	type keyed struct {
+		key string
+		at  int
+	}
+	var rest []keyed
+	equal := map[string]int{}
+	for i, entry := range list {
+		k := key(entry)
+		equal[k]++
+		if k = fmt.Sprintf("%s\x00%08x", k, equal[k]); k > string(last) {
+			rest = append(rest, keyed{k, i})
+		}
+	}
+	slices.SortFunc(rest, func(a, b keyed) int { return strings.Compare(a.key, b.key) })
+	if len(rest) > limit {
+		rest, next = rest[:limit], tokenPrefix+base64.RawURLEncoding.EncodeToString([]byte(rest[limit-1].key))
+	}
+	for _, k := range rest {
+		entries = append(entries, list[k.at])
+	}
+	return entries, next, true
 }

@@ -153,6 +153,10 @@ func TestPages(t *testing.T) {
 	if second, _ := ask(marker); second != "def" {
 		t.Errorf("with the page's last group gone the next is %q", second)
 	}
+	g.list = all[3:]
+	if second, _ := ask(marker); second != "def" {
+		t.Errorf("with the whole first page deleted the next is %q", second)
+	}
 	for _, form := range []string{"MaxRecords=0", "MaxRecords=101", "Marker=nonsense", "Marker=-1/a"} {
 		if status, body := post(t, g.table(), Options{}, "Action=DescribeReplicationGroups&"+form, nil); status != 400 {
 			t.Errorf("%s: %d %s", form, status, body)

@@ -3,6 +3,7 @@
 package metrics
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -36,6 +37,11 @@ const (
 type alarm struct {
 	cloudwatch.MetricAlarm
 	Labels []cloudwatch.Tag `json:",omitempty"`
+}
+
+// datapointsToAlarm is how many periods must breach. The default is not stored: Terraform would see it as a change.
+func (one *alarm) datapointsToAlarm() int {
+	return *cmp.Or(one.DatapointsToAlarm, one.EvaluationPeriods)
 }
 
 // Topics take what alarms have to say.
@@ -222,7 +228,7 @@ func (a *Alarms) judge(one *alarm, now time.Time) (state, reason string, err err
 	if err != nil {
 		return "", "", err
 	}
-	periods, enough := *one.EvaluationPeriods, *one.DatapointsToAlarm
+	periods, enough := *one.EvaluationPeriods, one.datapointsToAlarm()
 	end := now.Truncate(time.Minute)
 	e, err := a.answers.newEvaluation(queries, end.Add(-time.Duration(periods)*period), end)
 	if err != nil {

@@ -46,9 +46,6 @@ func (a *Alarms) putMetricAlarm(_ context.Context, in *cloudwatch.PutMetricAlarm
 		EvaluationPeriods: in.EvaluationPeriods, DatapointsToAlarm: in.DatapointsToAlarm, Threshold: in.Threshold, ComparisonOperator: in.ComparisonOperator,
 		TreatMissingData: cmp.Or(in.TreatMissingData, missingSkipped), Metrics: in.Metrics,
 	}}
-	if one.DatapointsToAlarm == nil {
-		one.DatapointsToAlarm = one.EvaluationPeriods
-	}
 	if err := check(in, one); err != nil {
 		return nil, err
 	}
@@ -95,7 +92,7 @@ func check(in *cloudwatch.PutMetricAlarmInput, one *alarm) error {
 		return wrong.New("cachesrv does not know EvaluateLowSampleCountPercentile.")
 	case !slices.Contains([]string{missingSkipped, missingIgnored, missingBreaches, missingIsFine}, one.TreatMissingData):
 		return wrong.New("TreatMissingData must be breaching, notBreaching, ignore or missing, not %q.", in.TreatMissingData)
-	case *in.EvaluationPeriods < 1 || *one.DatapointsToAlarm < 1 || *one.DatapointsToAlarm > *in.EvaluationPeriods:
+	case *in.EvaluationPeriods < 1 || one.datapointsToAlarm() < 1 || one.datapointsToAlarm() > *in.EvaluationPeriods:
 		return wrong.New("EvaluationPeriods must be 1 or more, and DatapointsToAlarm from 1 to that.")
 	case in.Metrics == nil && (in.MetricName == "" || in.Namespace == "" || in.Period == nil || (in.Statistic == "") == (in.ExtendedStatistic == "")):
 		return cloudwatch.MissingRequiredParameterException.New("An alarm needs Namespace, MetricName, Period and either Statistic or ExtendedStatistic; or Metrics.")
@@ -132,7 +129,7 @@ func (a *Alarms) describeAlarms(_ context.Context, in *cloudwatch.DescribeAlarms
 		acts := slices.ContainsFunc(slices.Concat(one.OKActions, one.AlarmActions, one.InsufficientDataActions), func(action string) bool { return strings.HasPrefix(action, in.ActionPrefix) })
 		return (in.ActionPrefix == "" || acts) && (in.AlarmNames == nil || slices.Contains(in.AlarmNames, one.AlarmName)) && strings.HasPrefix(one.AlarmName, in.AlarmNamePrefix) && (in.StateValue == "" || in.StateValue == one.StateValue)
 	})
-	out.MetricAlarms, out.NextToken, err = page(out.MetricAlarms, in.NextToken, limit)
+	out.MetricAlarms, out.NextToken, err = page(out.MetricAlarms, func(one cloudwatch.MetricAlarm) string { return one.AlarmName }, in.NextToken, limit)
 	return out, err
 }
 
@@ -168,12 +165,12 @@ func (a *Alarms) describeAlarmsForMetric(_ context.Context, in *cloudwatch.Descr
 func (a *Alarms) deleteAlarms(_ context.Context, in *cloudwatch.DeleteAlarmsInput) (*cloudwatch.DeleteAlarmsOutput, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for _, name := range in.AlarmNames {
-		if _, is := findAlarm(a.list, name); !is {
-			return nil, noAlarm(name)
-		}
+	// As in CloudWatch, an unknown name does not keep the other alarms from being deleted.
+	kept := slices.DeleteFunc(slices.Clone(a.list), func(one *alarm) bool { return slices.Contains(in.AlarmNames, one.AlarmName) })
+	if len(kept) == len(a.list) && len(in.AlarmNames) > 0 {
+		return nil, noAlarm(in.AlarmNames[0])
 	}
-	return nil, a.replace(slices.DeleteFunc(slices.Clone(a.list), func(one *alarm) bool { return slices.Contains(in.AlarmNames, one.AlarmName) }))
+	return nil, a.replace(kept)
 }
 
 func noAlarm(name string) error {

@@ -90,10 +90,10 @@ func TestAlarms(t *testing.T) {
 	if _, err := a.setAlarmState(t.Context(), &cloudwatch.SetAlarmStateInput{AlarmName: "low", StateValue: "ALARM", StateReason: "a try"}); err != nil || !strings.HasSuffix((*told)[9], "to ALARM: a try") {
 		t.Error(err, *told)
 	}
-	if _, err := a.deleteAlarms(t.Context(), &cloudwatch.DeleteAlarmsInput{AlarmNames: []string{"high", "nosuch"}}); err == nil {
+	if _, err := a.deleteAlarms(t.Context(), &cloudwatch.DeleteAlarmsInput{AlarmNames: []string{"nosuch"}}); err == nil {
 		t.Error("an alarm that does not exist was deleted")
 	}
-	if _, err := a.deleteAlarms(t.Context(), &cloudwatch.DeleteAlarmsInput{AlarmNames: []string{"high", "some"}}); err != nil {
+	if _, err := a.deleteAlarms(t.Context(), &cloudwatch.DeleteAlarmsInput{AlarmNames: []string{"high", "nosuch", "some"}}); err != nil {
 		t.Error(err)
 	}
 	a, _ = newAlarms(t, path) // another process

@@ -6,8 +6,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/cachesrv/cachesrv/service/api"
@@ -37,20 +35,13 @@ const (
 	queriesMost    = 500
 )
 
-// page cuts a list after a token that it gave: how many entries came before.
-func page[T any](list []T, token string, limit int) ([]T, string, error) {
-	begin := 0
-	if token != "" {
-		var err error
-		if begin, err = strconv.Atoi(token); err != nil || begin < 0 {
-			return nil, "", cloudwatch.InvalidParameterValueException.New("The parameter NextToken is not one that this service gave: %q.", token)
-		}
+// page is api.Page with CloudWatch's error.
+func page[T any](list []T, key func(T) string, token string, limit int) ([]T, string, error) {
+	entries, next, ok := api.Page(list, key, token, limit)
+	if !ok {
+		return nil, "", cloudwatch.InvalidParameterValueException.New("The parameter NextToken is not one that this service gave: %q.", token)
 	}
-	begin = min(begin, len(list))
-	if end := begin + limit; end < len(list) {
-		return list[begin:end], strconv.Itoa(end), nil
-	}
-	return list[begin:], "", nil
+	return entries, next, nil
 }
 
 func (a *Answers) listMetrics(_ context.Context, in *cloudwatch.ListMetricsInput) (*cloudwatch.ListMetricsOutput, error) {
@@ -78,7 +69,7 @@ func (a *Answers) listMetrics(_ context.Context, in *cloudwatch.ListMetricsInput
 		}
 	}
 	var err error
-	out.Metrics, out.NextToken, err = page(out.Metrics, in.NextToken, metricsPage)
+	out.Metrics, out.NextToken, err = page(out.Metrics, func(m cloudwatch.Metric) string { return fmt.Sprint(m.Dimensions, m.MetricName) }, in.NextToken, metricsPage)
 	return out, err
 }
 
@@ -148,54 +139,78 @@ func (a *Answers) getMetricData(_ context.Context, in *cloudwatch.GetMetricDataI
 	if err != nil {
 		return nil, err
 	}
-	first, begin, err := pageOf(in)
+	from, err := cursorOf(in)
 	if err != nil {
 		return nil, err
 	}
+	return e.page(in, from, most)
+}
+
+// cursor is the point with which a page of GetMetricData begins. It has the point's time and not its position, which
+// changes when new points arrive.
+type cursor struct {
+	query, series int
+	at            int64 // seconds since 1970; 0: the first point
+}
+
+const cursorForm = "%d.%d.%d"
+
+func (c cursor) String() string { return fmt.Sprintf(cursorForm, c.query, c.series, c.at) }
+
+func cursorOf(in *cloudwatch.GetMetricDataInput) (c cursor, err error) {
+	if in.NextToken == "" {
+		return c, nil
+	}
+	if _, err := fmt.Sscanf(in.NextToken, cursorForm, &c.query, &c.series, &c.at); err != nil || c.query < 0 || c.query >= len(in.MetricDataQueries) || c.series < 0 {
+		return c, cloudwatch.InvalidNextToken.New("The parameter NextToken is not one that this service gave: %q.", in.NextToken)
+	}
+	return c, nil
+}
+
+// page returns up to room points, from a cursor on. An expression that is an array has one result for each series.
+func (e *evaluation) page(in *cloudwatch.GetMetricDataInput, c cursor, room int) (*cloudwatch.GetMetricDataOutput, error) {
 	out := &cloudwatch.GetMetricDataOutput{}
-	for i, q := range in.MetricDataQueries[first:] {
+	for ; c.query < len(in.MetricDataQueries); c = (cursor{query: c.query + 1}) {
+		q := in.MetricDataQueries[c.query]
 		if q.ReturnData != nil && !*q.ReturnData {
 			continue
 		}
-		if most == 0 {
-			out.NextToken = fmt.Sprintf("%d.0", first+i)
-			break
-		}
-		points, err := e.points(q.Id)
+		t, err := e.named(q.Id)
 		if err != nil {
 			return nil, err
 		}
-		points = slices.Clone(points)
-		if in.ScanBy != "TimestampAscending" {
-			slices.Reverse(points)
+		for ; c.series < len(t.series); c.series, c.at = c.series+1, 0 {
+			if room == 0 {
+				out.NextToken = c.String()
+				return out, nil
+			}
+			points := remaining(t.series[c.series], c.at, in.ScanBy == "TimestampAscending")
+			r := resultWith(q, points[:min(room, len(points))])
+			if t.kind == anArray {
+				r.Label += " " + t.label(c.series)
+			}
+			if len(points) > room {
+				c.at = points[room].At.Unix()
+				r.StatusCode, out.NextToken = "PartialData", c.String()
+			}
+			if out.MetricDataResults = append(out.MetricDataResults, r); out.NextToken != "" {
+				return out, nil
+			}
+			room -= len(points)
 		}
-		points = points[min(begin, len(points)):]
-		r := resultWith(q, points[:min(most, len(points))])
-		if len(points) > most {
-			r.StatusCode = "PartialData"
-			out.NextToken = fmt.Sprintf("%d.%d", first+i, begin+most)
-		}
-		out.MetricDataResults = append(out.MetricDataResults, r)
-		if out.NextToken != "" {
-			break
-		}
-		most, begin = most-len(points), 0
 	}
 	return out, nil
 }
 
-// pageOf reads a token: the query that a page begins with, and how many of its points came before.
-func pageOf(in *cloudwatch.GetMetricDataInput) (query, point int, err error) {
-	if in.NextToken == "" {
-		return 0, 0, nil
+// remaining returns a copy of the points in the order of the request, beginning at a cursor's time.
+func remaining(points []Point, from int64, ascending bool) []Point {
+	points = slices.DeleteFunc(slices.Clone(points), func(p Point) bool {
+		return from != 0 && (ascending && p.At.Unix() < from || !ascending && p.At.Unix() > from)
+	})
+	if !ascending {
+		slices.Reverse(points)
 	}
-	first, begin, _ := strings.Cut(in.NextToken, ".")
-	query, bad := strconv.Atoi(first)
-	point, worse := strconv.Atoi(begin)
-	if bad != nil || worse != nil || query < 0 || query >= len(in.MetricDataQueries) || point < 0 {
-		return 0, 0, cloudwatch.InvalidNextToken.New("The parameter NextToken is not one that this service gave: %q.", in.NextToken)
-	}
-	return query, point, nil
+	return points
 }
 
 func resultWith(q cloudwatch.MetricDataQuery, points []Point) cloudwatch.MetricDataResult {

@@ -37,7 +37,6 @@ func TestListMetrics(t *testing.T) {
 		{cloudwatch.ListMetricsInput{Namespace: "AWS/EC2"}, 0},
 		{cloudwatch.ListMetricsInput{Dimensions: []cloudwatch.DimensionFilter{{Name: "CacheClusterId", Value: "shop-001"}}}, 4},
 		{cloudwatch.ListMetricsInput{Dimensions: []cloudwatch.DimensionFilter{{Name: "ReplicationGroupId"}}}, 2},
-		{cloudwatch.ListMetricsInput{NextToken: "8"}, 2},
 	} {
 		if out, err := a.listMetrics(t.Context(), &c.in); err != nil || len(out.Metrics) != c.want {
 			t.Errorf("%+v: %v %+v", c.in, err, out)
@@ -100,11 +99,11 @@ func TestGetMetricData(t *testing.T) {
 		"IF(hits > 1000, 1, 0)":               "[0 1]",
 		"IF(hits > 1000 OR misses < 0, hits)": "[1335]",
 		"IF(hits < 1000 AND hits >= 435, misses, hits) / 2^2":    "[375 333.75]",
-		"FILL(IF(hits > 1000, 7), REPEAT) + FILL(DIFF(hits), 1)": "[907]",
+		"FILL(IF(hits > 1000, 7), REPEAT) + FILL(DIFF(hits), 1)": "[1 907]",
 		"hits AND":                "cannot be read",
 		"NOSUCH(hits)":            "the functions ABS, AVG,",
 		"SUM(1)":                  "SUM does not take",
-		"[hits, misses]":          "does not come to one series",
+		"[hits, misses]":          "[435 1335]",
 		"[hits, misses] * [hits]": "make one series of several",
 		"SUM(hits)":               "does not come to one series",
 		"SUM(hits":                "cannot be read",
@@ -184,7 +183,7 @@ func FuzzExpression(f *testing.F) {
 		if err != nil {
 			return
 		}
-		e.done["a"] = []Point{{midnight, 3}, {midnight.Add(time.Minute), 0}}
+		e.done["a"] = term{kind: aSeries, series: [][]Point{{{midnight, 3}, {midnight.Add(time.Minute), 0}}}, period: time.Minute}
 		list, _ := e.points("e")
 		for _, p := range list {
 			if p.Value-p.Value != 0 {

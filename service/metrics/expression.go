@@ -27,7 +27,7 @@ type evaluation struct {
 	a        *Answers
 	queries  map[string]cloudwatch.MetricDataQuery
 	from, to time.Time
-	done     map[string][]Point
+	done     map[string]term
 	busy     map[string]bool // expressions that are being worked out: one that needs itself has no answer
 	count    int             // of points that were looked at
 	read     map[string]map[string][]bucket
@@ -36,7 +36,7 @@ type evaluation struct {
 var queryID = regexp.MustCompile(`^[a-z][a-zA-Z0-9_]{0,254}$`)
 
 func (a *Answers) newEvaluation(list []cloudwatch.MetricDataQuery, from, to time.Time) (*evaluation, error) {
-	e := &evaluation{a, map[string]cloudwatch.MetricDataQuery{}, from, to, map[string][]Point{}, map[string]bool{}, 0, map[string]map[string][]bucket{}}
+	e := &evaluation{a, map[string]cloudwatch.MetricDataQuery{}, from, to, map[string]term{}, map[string]bool{}, 0, map[string]map[string][]bucket{}}
 	for _, q := range list {
 		if !queryID.MatchString(q.Id) {
 			return nil, cloudwatch.InvalidParameterValueException.New("The Id %q must begin with a small letter, and have nothing but letters, digits and _.", q.Id)
@@ -59,33 +59,53 @@ func (a *Answers) newEvaluation(list []cloudwatch.MetricDataQuery, from, to time
 func Check(list []cloudwatch.MetricDataQuery) error {
 	e, err := (&Answers{Store: &Store{}, Now: func() time.Time { return time.Time{} }}).newEvaluation(list, time.Time{}, time.Time{})
 	for i := 0; err == nil && i < len(list); i++ {
-		_, err = e.points(list[i].Id)
+		_, err = e.named(list[i].Id)
+	}
+	if id := resultOf(list); err == nil && id != "" {
+		_, err = e.points(id)
 	}
 	return err
 }
 
-func (e *evaluation) points(id string) (list []Point, err error) {
-	if list, is := e.done[id]; is {
-		return list, nil
+// points returns the result of a query that must be one series, as that of an alarm.
+func (e *evaluation) points(id string) ([]Point, error) {
+	t, err := e.named(id)
+	if err != nil {
+		return nil, err
+	}
+	if t.kind != aSeries {
+		return nil, wrongFormula("The expression %q does not come to one series: SUM, AVG, MIN and MAX make one of several.", id)
+	}
+	return t.series[0], nil
+}
+
+// named returns the result of a query: a series, or an array of them. Callers must not modify it.
+func (e *evaluation) named(id string) (t term, err error) {
+	if t, is := e.done[id]; is {
+		return t, nil
 	}
 	q, is := e.queries[id]
 	if !is {
-		return nil, cloudwatch.InvalidParameterValueException.New("An expression names %q, which no query has as its Id.", id)
+		return t, cloudwatch.InvalidParameterValueException.New("An expression names %q, which no query has as its Id.", id)
 	}
 	if e.busy[id] {
-		return nil, cloudwatch.InvalidParameterValueException.New("The expression %q needs its own result.", id)
+		return t, cloudwatch.InvalidParameterValueException.New("The expression %q needs its own result.", id)
 	}
 	e.busy[id] = true
+	defer delete(e.busy, id)
 	if q.MetricStat != nil {
-		list, err = e.measured(q.MetricStat)
+		t, err = e.measured(q.MetricStat)
 	} else {
-		list, err = e.calculated(q)
+		t, err = e.calculated(q)
 	}
-	e.busy[id], e.done[id] = false, list
-	if err == nil {
-		err = e.spend(len(list))
+	if err != nil {
+		return t, err
 	}
-	return list, err
+	if t.kind == aSeries {
+		t.labels = []string{labelOf(q)}
+	}
+	e.done[id] = t
+	return t, e.spend(t.size())
 }
 
 // spend counts points that were looked at, and is an error when it is enough.
@@ -130,22 +150,22 @@ func (e *evaluation) buckets(m *cloudwatch.MetricStat, period time.Duration) ([]
 	return e.read[of][m.Metric.MetricName], nil
 }
 
-func (e *evaluation) measured(m *cloudwatch.MetricStat) ([]Point, error) {
+func (e *evaluation) measured(m *cloudwatch.MetricStat) (term, error) {
 	period, err := periodOf(m.Period)
 	if err != nil {
-		return nil, err
+		return term{}, err
 	}
 	f, err := findStatistic(m.Stat)
 	if err != nil {
-		return nil, err
+		return term{}, err
 	}
 	if err := checkUnit(m.Metric.MetricName, m.Unit); err != nil {
-		return nil, err
+		return term{}, err
 	}
 	found, err := e.buckets(m, period)
 	list := make([]Point, len(found))
 	for i, b := range found {
 		list[i] = Point{b.start, f(b.values)}
 	}
-	return list, err
+	return term{kind: aSeries, series: [][]Point{list}, period: period}, err
 }

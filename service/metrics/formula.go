@@ -19,6 +19,7 @@ type term struct {
 	number float64
 	word   string
 	series [][]Point
+	labels []string // of the series in an array
 	kind   termKind
 	period time.Duration // of the series
 }
@@ -39,18 +40,18 @@ type formula struct {
 	depth int
 }
 
-func (e *evaluation) calculated(q cloudwatch.MetricDataQuery) ([]Point, error) {
+func (e *evaluation) calculated(q cloudwatch.MetricDataQuery) (term, error) {
 	f := &formula{e: e, text: q.Expression}
 	t, err := f.operation(0)
 	switch {
 	case err != nil:
-		return nil, err
+		return t, err
 	case f.next() != 0:
-		return nil, f.wrong()
-	case t.kind != aSeries:
-		return nil, wrongFormula("The expression %q does not come to one series: it names no query, or several that no function puts together.", q.Expression)
+		return t, f.wrong()
+	case t.kind < aSeries:
+		return t, wrongFormula("The expression %q does not come to one series or an array of them: it is a single number.", q.Expression)
 	}
-	return t.series[0], nil
+	return t, nil
 }
 
 func wrongFormula(format string, values ...any) error {
@@ -168,7 +169,9 @@ func (f *formula) single() (term, error) {
 			if one.kind < aSeries {
 				return t, wrongFormula("Brackets are for series, as in [m1, m2].")
 			}
-			t.series, t.period = append(t.series, one.series...), one.period
+			if t.add(one); len(t.series) > queriesMost {
+				return t, wrongFormula("An array may have %d series.", queriesMost)
+			}
 		}
 		return t, err
 	}
@@ -236,16 +239,6 @@ func (f *formula) list(end string) (list []term, err error) {
 	return list, nil
 }
 
-// named is the result of another query.
-func (e *evaluation) named(id string) (term, error) {
-	list, err := e.points(id)
-	t := term{kind: aSeries, series: [][]Point{list}}
-	if q := e.queries[id]; err == nil && q.MetricStat != nil {
-		t.period, err = periodOf(q.MetricStat.Period)
-	}
-	return t, err
-}
-
 // metrics is METRICS(), all metrics of the request, and METRICS("word"), those with the word in their Id.
 func (e *evaluation) metrics(arguments []term) (term, error) {
 	out, with := term{kind: anArray}, ""
@@ -262,9 +255,25 @@ func (e *evaluation) metrics(arguments []term) (term, error) {
 		if err != nil {
 			return out, err
 		}
-		out.series, out.period = append(out.series, t.series...), t.period
+		out.add(t)
 	}
 	return out, nil
+}
+
+// add appends the series of another term to an array.
+func (t *term) add(other term) {
+	for i, list := range other.series {
+		t.series, t.labels = append(t.series, list), append(t.labels, other.label(i))
+	}
+	t.period = max(t.period, other.period)
+}
+
+// label is "" for a series that a function has made of several.
+func (t term) label(i int) string {
+	if i < len(t.labels) {
+		return t.labels[i]
+	}
+	return ""
 }
 
 func (t term) size() (n int) {
@@ -274,9 +283,12 @@ func (t term) size() (n int) {
 	return n
 }
 
-// combine calculates with two terms. Times at which one side has no value, or which would divide by zero, are left out.
+// combine calculates with two terms. Points that would divide by zero are left out.
 func (f *formula) combine(a, b term, of func(a, b float64) float64) (term, error) {
-	out := term{kind: max(a.kind, b.kind), period: max(a.period, b.period)}
+	out := term{kind: max(a.kind, b.kind), period: max(a.period, b.period), labels: a.labels}
+	if b.kind > a.kind {
+		out.labels = b.labels
+	}
 	switch {
 	case a.kind == aWord || b.kind == aWord, a.kind == anArray && b.kind == anArray:
 		return out, wrongFormula("An expression calculates with numbers and series alone; SUM, AVG, MIN and MAX make one series of several.")
@@ -293,9 +305,14 @@ func (f *formula) combine(a, b term, of func(a, b float64) float64) (term, error
 	default: // one of them is a single series
 		for _, x := range a.series {
 			for _, y := range b.series {
-				out.series = append(out.series, joined(x, y, of))
+				list := joined(x, y, of)
+				if err := f.e.spend(len(list)); err != nil { // one long series can lengthen all of an array
+					return out, err
+				}
+				out.series = append(out.series, list)
 			}
 		}
+		return out, nil
 	}
 	return out, f.e.spend(out.size())
 }
@@ -315,16 +332,16 @@ func each(list []Point, of func(float64) float64) (out []Point) {
 	return out
 }
 
+// joined has a point wherever either series has one. As in CloudWatch, the missing value counts as 0.
 func joined(a, b []Point, of func(a, b float64) float64) (out []Point) {
-	for len(a) > 0 && len(b) > 0 {
-		switch a[0].At.Compare(b[0].At) {
-		case -1:
-			a = a[1:]
-		case 1:
-			b = b[1:]
+	for len(a) > 0 || len(b) > 0 {
+		switch {
+		case len(b) == 0 || len(a) > 0 && a[0].At.Before(b[0].At):
+			out, a = appendPoint(out, a[0].At, of(a[0].Value, 0)), a[1:]
+		case len(a) == 0 || b[0].At.Before(a[0].At):
+			out, b = appendPoint(out, b[0].At, of(0, b[0].Value)), b[1:]
 		default:
-			out = appendPoint(out, a[0].At, of(a[0].Value, b[0].Value))
-			a, b = a[1:], b[1:]
+			out, a, b = appendPoint(out, a[0].At, of(a[0].Value, b[0].Value)), a[1:], b[1:]
 		}
 	}
 	return out

@@ -12,11 +12,14 @@ import (
 type function func(e *evaluation, arguments []term) (term, bool)
 
 var functions = map[string]function{
-	"SUM": together(sum), "AVG": together(statistics["Average"]), "MIN": together(slices.Min[[]float64]), "MAX": together(slices.Max[[]float64]),
+	"SUM": together(sum), "AVG": average, "MIN": together(slices.Min[[]float64]), "MAX": together(slices.Max[[]float64]),
 	"ABS": eachValue(math.Abs), "CEIL": eachValue(math.Ceil), "FLOOR": eachValue(math.Floor),
 	"DIFF": steps(func(before, now Point) float64 { return now.Value - before.Value }),
 	"RATE": steps(func(before, now Point) float64 { return (now.Value - before.Value) / now.At.Sub(before.At).Seconds() }),
-	"IF":   choose, "FILL": fill, "PERIOD": periodOfSeries,
+	"LOG":  eachValue(math.Log), "LOG10": eachValue(math.Log10), "RUNNING_SUM": apart(runningSum),
+	"DIFF_TIME":       steps(func(before, now Point) float64 { return now.At.Sub(before.At).Seconds() }),
+	"DATAPOINT_COUNT": together(statistics["SampleCount"]), "METRIC_COUNT": metricCount,
+	"IF": choose, "FILL": fill, "PERIOD": periodOfSeries,
 }
 
 func functionNames() []string { return append(slices.Sorted(maps.Keys(functions)), metricsCall) }
@@ -50,6 +53,29 @@ func together(of statistic) function {
 		}
 		return term{kind: aSeries, series: [][]Point{out}, period: a.period}, true
 	}
+}
+
+// average is AVG. A series of an array that has no point at a time counts as 0 there.
+func average(e *evaluation, arguments []term) (term, bool) {
+	if len(arguments) == 1 && arguments[0].kind == anArray {
+		return together(func(values []float64) float64 { return sum(values) / float64(len(arguments[0].series)) })(e, arguments)
+	}
+	return together(statistics["Average"])(e, arguments)
+}
+
+func metricCount(_ *evaluation, arguments []term) (term, bool) {
+	if len(arguments) != 1 || arguments[0].kind != anArray {
+		return term{}, false
+	}
+	return term{number: float64(len(arguments[0].series))}, true
+}
+
+func runningSum(list []Point) []Point {
+	total := 0.0
+	return each(list, func(v float64) float64 {
+		total += v
+		return total
+	})
 }
 
 // apart treats every series by itself.
@@ -112,34 +138,57 @@ func choose(_ *evaluation, arguments []term) (term, bool) {
 		}
 		if from.series = [][]Point{list}; len(list) > 0 && list[0].At.Equal(p.At) {
 			out = append(out, list[0])
+		} else if p.Value != 0 { // in CloudWatch a missing value is 0 in the first branch, and no point in the second
+			out = append(out, Point{p.At, 0})
 		}
 	}
 	return term{kind: aSeries, series: [][]Point{out}, period: condition.period}, true
 }
 
-// fill is FILL(series, number) and FILL(series, REPEAT): a value for every period that has none.
+// fill is FILL(series or array, filler): a value for every period that has none. The filler is a number, a series, REPEAT or LINEAR.
 func fill(e *evaluation, arguments []term) (term, bool) {
-	if len(arguments) != 2 || arguments[0].kind != aSeries || arguments[1].kind != aNumber && arguments[1].word != "REPEAT" || arguments[0].period <= 0 {
+	if len(arguments) != 2 || arguments[0].kind < aSeries {
 		return term{}, false
 	}
-	out, list, with := arguments[0], arguments[0].series[0], arguments[1].number
-	if arguments[1].kind == aWord {
-		with = none // until there is one to repeat
+	out, with := arguments[0], arguments[1]
+	if with.kind == anArray || with.kind == aWord && with.word != "REPEAT" && with.word != "LINEAR" {
+		return term{}, false
 	}
-	filled := []Point{}
-	for at := e.from.Truncate(time.Minute); at.Before(minTime(e.to, e.a.Now())) && len(filled) < datapointsPage; at = at.Add(out.period) {
-		if len(list) > 0 && !list[0].At.After(at) {
-			filled = append(filled, Point{at, list[0].Value})
-			if arguments[1].kind == aWord {
-				with = list[0].Value
+	out.series, out.period = nil, max(out.period, time.Minute) // an empty array has no period
+	end, size := minTime(e.to, e.a.Now()), 0
+	for _, list := range arguments[0].series {
+		var filled []Point
+		next := 0 // the first point of the list that is not used yet
+		for at := e.from.Truncate(time.Minute); at.Before(end) && len(filled) < datapointsPage; at = at.Add(out.period) {
+			if next < len(list) && !list[next].At.After(at) {
+				filled, next = append(filled, Point{at, list[next].Value}), next+1
+			} else {
+				filled = appendPoint(filled, at, filler(with, list, next, at))
 			}
-			list = list[1:]
-			continue
 		}
-		filled = appendPoint(filled, at, with)
+		if out.series, size = append(out.series, filled), size+len(filled); size > pointsMost {
+			break // the caller refuses the request
+		}
 	}
-	out.series = [][]Point{filled}
 	return out, true
+}
+
+// filler returns the value for a gap before list[next], or none.
+func filler(with term, list []Point, next int, at time.Time) float64 {
+	switch {
+	case with.kind == aNumber:
+		return with.number
+	case with.kind == aSeries:
+		if i, found := slices.BinarySearchFunc(with.series[0], at, func(p Point, at time.Time) int { return p.At.Compare(at) }); found {
+			return with.series[0][i].Value
+		}
+	case with.word == "REPEAT" && next > 0:
+		return list[next-1].Value
+	case with.word == "LINEAR" && next > 0 && next < len(list):
+		before, after := list[next-1], list[next]
+		return before.Value + (after.Value-before.Value)*at.Sub(before.At).Seconds()/after.At.Sub(before.At).Seconds()
+	}
+	return none
 }
 
 // periodOfSeries is for figures per second: calls/PERIOD(calls).

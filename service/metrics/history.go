@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cachesrv/cachesrv/service/api"
 	"github.com/cachesrv/cachesrv/service/api/cloudwatch"
 )
 
@@ -77,7 +78,7 @@ func (a *Alarms) message(old, now *alarm) string {
 		Name  string `json:"name"`
 	}
 	trigger := map[string]any{
-		"Period": now.Period, "EvaluationPeriods": now.EvaluationPeriods, "DatapointsToAlarm": now.DatapointsToAlarm, "ComparisonOperator": now.ComparisonOperator, "Threshold": now.Threshold,
+		"Period": now.Period, "EvaluationPeriods": now.EvaluationPeriods, "DatapointsToAlarm": now.datapointsToAlarm(), "ComparisonOperator": now.ComparisonOperator, "Threshold": now.Threshold,
 		"TreatMissingData": now.TreatMissingData, "EvaluateLowSampleCountPercentile": "",
 	}
 	if now.Metrics != nil {
@@ -116,7 +117,7 @@ func (a *Alarms) describeAlarmHistory(_ context.Context, in *cloudwatch.Describe
 		slices.Reverse(list)
 	}
 	out := &cloudwatch.DescribeAlarmHistoryOutput{}
-	shown, next, err := page(list, in.NextToken, limit)
+	shown, next, err := page(list, func(h happened) string { return api.TimeKey(h.Timestamp, in.ScanBy != "TimestampAscending") }, in.NextToken, limit)
 	for _, h := range shown {
 		out.AlarmHistoryItems = append(out.AlarmHistoryItems, h.AlarmHistoryItem)
 	}
