@@ -117,9 +117,13 @@ func (o *observer) readings() (list []metrics.Reading) {
 		})
 	}
 	all.Wait()
+	addLags(nodes)
 	machines := map[string]map[string]float64{}
 	for _, a := range nodes {
 		if a.link == nil {
+			if a.Figures != nil {
+				list = append(list, a.Reading)
+			}
 			continue
 		}
 		o.links[a.node.ID] = a.link
@@ -138,6 +142,24 @@ func (o *observer) readings() (list []metrics.Reading) {
 		}
 	}
 	return list
+}
+
+// addLags gives each replica the lag that its primary reports. Whatever a failed read has left is dropped first.
+func addLags(nodes []*asked) {
+	byID := map[string]*asked{}
+	for _, a := range nodes {
+		if byID[a.node.ID] = a; a.link == nil {
+			a.Figures = nil
+		}
+	}
+	for _, a := range nodes {
+		sh, _ := a.cache.find(a.node.ID)
+		for _, other := range sh.Nodes { // the record may not know of a failover yet
+			if primary := byID[other.ID]; primary != nil && primary != a {
+				a.AddLag(primary.Reading, a.node.Address)
+			}
+		}
+	}
 }
 
 func observed(c *cache, sh *shard, n *node) metrics.Node {

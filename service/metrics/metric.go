@@ -4,6 +4,7 @@ package metrics
 
 import (
 	"cmp"
+	"math"
 	"runtime"
 	"strings"
 )
@@ -46,23 +47,58 @@ var machineRows = []metric{
 	{"SwapUsage", unitBytes, func(s *span) float64 { return s.gauge("machine.SwapTotal") - s.gauge("machine.SwapFree") }},
 }
 
-// processorTime is how much of the machine's processors the server used.
-func processorTime(s *span, user, system string) float64 {
+// engineThreads is how many CPUs a server can use for commands: all of the machine's but one.
+func engineThreads(s *span) float64 {
 	processors := cmp.Or(s.now[machineProcessors], float64(runtime.NumCPU())) // a host with an older program does not say
-	return percent(s.grown(user)+s.grown(system), s.time.Seconds()*processors)
+	return max(processors-1, 1)
+}
+
+// processorTime is the server's CPU time as a share of what its threads can use, so that a saturated server is at 100.
+func processorTime(s *span, user, system string) float64 {
+	return min(percent(s.grown(user)+s.grown(system), s.time.Seconds()*engineThreads(s)), 100)
+}
+
+func engineCPU(s *span) float64 { return processorTime(s, "used_cpu_user", "used_cpu_sys") }
+
+// saturated is 1 for a minute in which the network threads had next to no idle time, so that clients sent more than
+// the server could process and had to wait. The threads' own counter jumps when a loop changes its thread, and that of
+// the process includes snapshots, so both must agree.
+func saturated(s *span) float64 {
+	const threshold = 95 // percent
+	loops := percent(s.grown("eventloop_duration_sum"), float64(s.time.Microseconds())*engineThreads(s))
+	if busy := min(loops, engineCPU(s)); !math.IsNaN(busy) {
+		return truth(busy >= threshold)
+	}
+	return none
+}
+
+func memoryUsage(s *span) float64 { return percent(s.gauge("used_memory"), s.gauge("maxmemory")) }
+
+func memoryUsageForEviction(s *span) float64 {
+	return percent(s.gauge("used_memory")-s.gauge("mem_not_counted_for_evict"), s.gauge("maxmemory"))
 }
 
 var redisRows = append(append(machineRows[:len(machineRows):len(machineRows)], []metric{
-	{"EngineCPUUtilization", unitPercent, func(s *span) float64 { return processorTime(s, "used_cpu_user", "used_cpu_sys") }},
+	{"EngineCPUUtilization", unitPercent, engineCPU},
+	{"TrafficManagementActive", unitCount, saturated},
 	gauge("BytesUsedForCache", unitBytes, "used_memory"),
-	{"DatabaseMemoryUsagePercentage", unitPercent, func(s *span) float64 { return percent(s.gauge("used_memory"), s.gauge("maxmemory")) }},
-	{"DatabaseMemoryUsageCountedForEvictPercentage", unitPercent, func(s *span) float64 {
-		return percent(s.gauge("used_memory")-s.gauge("mem_not_counted_for_evict"), s.gauge("maxmemory"))
-	}},
+	gauge("UsedMemoryDataset", unitBytes, "used_memory_dataset"),
+	{"DatabaseMemoryUsagePercentage", unitPercent, memoryUsage},
+	{"DatabaseMemoryUsageCountedForEvictPercentage", unitPercent, memoryUsageForEviction},
+	{"DatabaseCapacityUsagePercentage", unitPercent, memoryUsage}, // without data tiering, the capacity is the memory
+	{"DatabaseCapacityUsageCountedForEvictPercentage", unitPercent, memoryUsageForEviction},
+	gauge("AllocatorFragmentationBytes", unitBytes, "allocator_frag_bytes"),
+	gauge("AllocatorFragmentationRatio", unitNone, "allocator_frag_ratio"),
 	gauge("MemoryFragmentationRatio", unitNone, "mem_fragmentation_ratio"),
 	counter("ActiveDefragHits", unitCount, "active_defrag_hits"),
 	gauge("CurrConnections", unitCount, "connected_clients"),
 	counter("NewConnections", unitCount, "total_connections_received"),
+	counter("RejectedConnections", unitCount, "rejected_connections"),
+	gauge("BlockedConnections", unitCount, "blocked_clients"),
+	gauge("PubSubChannels", unitCount, "pubsub_channels"),
+	gauge("PubSubShardChannels", unitCount, "pubsubshard_channels"),
+	counter("ProcessedCommands", unitCount, "total_commands_processed"),
+	counter("ErrorCount", unitCount, "total_error_replies"),
 	counter("CacheHits", unitCount, "keyspace_hits"),
 	counter("CacheMisses", unitCount, "keyspace_misses"),
 	{"CacheHitRate", unitPercent, func(s *span) float64 {
@@ -71,23 +107,19 @@ var redisRows = append(append(machineRows[:len(machineRows):len(machineRows)], [
 	}},
 	counter("Evictions", unitCount, "evicted_keys"),
 	counter("Reclaimed", unitCount, "expired_keys"),
+	counter("ReclaimedFields", unitCount, "expired_subkeys"),
 	{"CurrItems", unitCount, func(s *span) float64 { return databases(s, ".keys") }},
 	{"CurrVolatileItems", unitCount, func(s *span) float64 { return databases(s, ".expires") }},
 	gauge("DB0AverageTTL", unitMillis, "db0.avg_ttl"),
 	counter("NetworkBytesIn", unitBytes, "total_net_input_bytes"),
 	counter("NetworkBytesOut", unitBytes, "total_net_output_bytes"),
-	counter("ReplicationBytes", unitBytes, "total_net_repl_output_bytes"),
-	{"ReplicationLag", unitSeconds, func(s *span) float64 {
-		if s.now["master_link_status.up"] == 1 {
-			return s.gauge("master_last_io_seconds_ago")
-		}
-		return s.gauge("master_link_down_since_seconds") // a primary has neither
-	}},
+	{"ReplicationBytes", unitBytes, replicationBytes},
+	{"ReplicationLag", unitSeconds, replicationLag},
 	{"MasterLinkHealthStatus", unitCount, func(s *span) float64 {
 		if s.now["role.slave"] == 0 {
 			return none
 		}
-		return s.now["master_link_status.up"]
+		return truth(s.now["master_link_status.up"] == 1 && s.now["slave_repl_fault"] == 0)
 	}},
 	{"IsMaster", unitCount, func(s *span) float64 { return s.now["role.master"] }},
 	{"IsPrimary", unitCount, func(s *span) float64 { return s.now["role.master"] }},
@@ -96,6 +128,7 @@ var redisRows = append(append(machineRows[:len(machineRows):len(machineRows)], [
 	counter("AuthenticationFailures", unitCount, "acl_access_denied_auth"),
 	counter("CommandAuthorizationFailures", unitCount, "acl_access_denied_cmd"),
 	counter("KeyAuthorizationFailures", unitCount, "acl_access_denied_key"),
+	counter("DatabaseAuthorizationFailures", unitCount, "acl_access_denied_db"),
 	counter("ChannelAuthorizationFailures", unitCount, "acl_access_denied_channel"),
 }...), familyRows()...)
 
@@ -161,42 +194,4 @@ func databases(s *span, figure string) (sum float64) {
 		}
 	}
 	return sum
-}
-
-// Families are the commands of each of ACL's categories, as a server tells them (ACL CAT).
-type Families map[string][]string
-
-// Categories are those that metrics are made of.
-var Categories = []string{"read", "write", "bitmap", "geo", "hash", "hyperloglog", "keyspace", "list", "pubsub", "scripting", "set", "sortedset", "stream", "string"}
-
-// familyRows give the calls of each kind of command, and how long they took in the mean.
-func familyRows() (rows []metric) {
-	for _, f := range []struct{ name, category string }{
-		{"GetTypeCmds", "read"}, {"SetTypeCmds", "write"}, {"BitmapBasedCmds", "bitmap"}, {"GeoSpatialBasedCmds", "geo"}, {"HashBasedCmds", "hash"},
-		{"HyperLogLogBasedCmds", "hyperloglog"}, {"KeyBasedCmds", "keyspace"}, {"ListBasedCmds", "list"}, {"PubSubBasedCmds", "pubsub"}, {"EvalBasedCmds", "scripting"},
-		{"SetBasedCmds", "set"}, {"SortedSetBasedCmds", "sortedset"}, {"StreamBasedCmds", "stream"}, {"StringBasedCmds", "string"},
-	} {
-		sum := func(s *span, figure string) float64 {
-			if s.before == nil || s.families[f.category] == nil {
-				return none
-			}
-			total := 0.0
-			for _, command := range s.families[f.category] {
-				if name := "cmdstat_" + command + figure; s.now[name] > 0 {
-					total += s.grown(name)
-				}
-			}
-			return total
-		}
-		rows = append(rows,
-			metric{f.name, unitCount, func(s *span) float64 { return sum(s, ".calls") }},
-			metric{f.name + "Latency", unitMicros, func(s *span) float64 {
-				calls := sum(s, ".calls")
-				if !(calls > 0) {
-					return none
-				}
-				return sum(s, ".usec") / calls
-			}})
-	}
-	return rows
 }

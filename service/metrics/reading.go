@@ -39,6 +39,7 @@ func InfoFigures(text string) map[string]float64 {
 				}
 			}
 		}
+		addReplicaLag(figures, name, value)
 	}
 	return figures
 }
@@ -99,6 +100,7 @@ type span struct {
 	now, before map[string]float64
 	time        time.Duration
 	families    Families
+	called      []string // see commands
 }
 
 // gauge gives none where the server does not say it.

@@ -3,7 +3,9 @@
 package metrics
 
 import (
+	"cmp"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 )
@@ -51,6 +53,12 @@ func (r *Recorder) Record(now time.Time, list []Reading) error {
 		r.begun = now
 	}
 	for _, reading := range list {
+		if reading.onlyLag() {
+			if !first {
+				failed = cmp.Or(r.append(now, reading.Node, &span{now: reading.Figures}, "ReplicationLag", "IsPrimary"), failed)
+			}
+			continue
+		}
 		dir, up := reading.Node.dir(), time.Duration(reading.Figures["uptime_in_seconds"]+reading.Figures["uptime"])*time.Second
 		before, known := r.last[dir]
 		r.last[dir] = seen{now, reading.Figures}
@@ -60,19 +68,11 @@ func (r *Recorder) Record(now time.Time, list []Reading) error {
 			}
 			before = seen{now.Add(-max(up, now.Sub(r.at))), justStarted(reading.Figures)}
 		}
-		s := &span{reading.Figures, before.figures, now.Sub(before.at), r.Families}
+		s := &span{now: reading.Figures, before: before.figures, time: now.Sub(before.at), families: r.Families}
 		if s.before[machineStart] != reading.Figures[machineStart] { // the node is on another machine now, whose counters have nothing to do with the former's
 			maps.Copy(s.before, justStarted(reading.Figures))
 		}
-		rows := rowsOf(reading.Node.Memcached)
-		h, values := heading{Node: reading.Node}, make([]float64, len(rows))
-		for i, m := range rows {
-			h.Metrics = append(h.Metrics, m.name)
-			values[i] = m.of(s)
-		}
-		if err := r.store.append(now.Add(-time.Second).Truncate(time.Minute), h, values); err != nil {
-			failed = err
-		}
+		failed = cmp.Or(r.append(now, reading.Node, s), failed)
 	}
 	r.at = now
 	maps.DeleteFunc(r.last, func(_ string, s seen) bool { return now.Sub(s.at) > forgotten })
@@ -83,4 +83,17 @@ func (r *Recorder) Record(now time.Time, list []Reading) error {
 		}
 	}
 	return failed
+}
+
+// append stores the row of the minute that ends now. If metrics are named, the others have no value.
+func (r *Recorder) append(now time.Time, n Node, s *span, only ...string) error {
+	rows := rowsOf(n.Memcached)
+	h, values := heading{Node: n}, make([]float64, len(rows))
+	for i, m := range rows {
+		h.Metrics, values[i] = append(h.Metrics, m.name), none
+		if len(only) == 0 || slices.Contains(only, m.name) {
+			values[i] = m.of(s)
+		}
+	}
+	return r.store.append(now.Add(-time.Second).Truncate(time.Minute), h, values)
 }

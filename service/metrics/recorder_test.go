@@ -34,7 +34,7 @@ func TestOnAnotherMachine(t *testing.T) {
 		{"machine.btime": 1, "machine.ticks": 1000, "machine.busy": 500},
 		{"machine.btime": 1, "machine.ticks": 1100, "machine.busy": 520},
 		{"machine.btime": 2, "machine.ticks": 1150, "machine.busy": 60},
-		{"machine.btime": 2, "machine.ticks": 1250, "machine.busy": 70, "used_cpu_user": 30, "used_cpu_sys": 0, "machine.processors": 4},
+		{"machine.btime": 2, "machine.ticks": 1250, "machine.busy": 70, "used_cpu_user": 30, "used_cpu_sys": 0, "machine.processors": 5},
 	} {
 		if err := r.Record(midnight.Add(time.Duration(minute)*time.Minute), []Reading{{node, figures}}); err != nil {
 			t.Fatal(err)
@@ -108,7 +108,7 @@ func TestMetricsOfRedis(t *testing.T) {
 	record(3, "role:slave\r\nmaster_link_status:down\r\nmaster_last_io_seconds_ago:-1\r\nmaster_link_down_since_seconds:9\r\nuptime_in_seconds:65\r\nkeyspace_hits:7\r\nkeyspace_misses:0\r\n")
 	for name, values := range map[string]map[int]float64{
 		"CacheHits": {0: 90, 1: 7, 2: 0}, "CacheMisses": {0: 10, 1: 0, 2: 0}, "CacheHitRate": {0: 90, 1: 100}, "DatabaseMemoryUsagePercentage": {0: 25}, "CurrItems": {0: 7, 1: 0, 2: 0},
-		"IsMaster": {0: 1, 1: 0, 2: 0}, "ReplicationLag": {1: 2, 2: 9}, "MasterLinkHealthStatus": {1: 1, 2: 0}, "GetTypeCmds": {0: 4, 1: 0, 2: 0}, "GetTypeCmdsLatency": {0: 5}, "SetBasedCmds": {},
+		"IsMaster": {0: 1, 1: 0, 2: 0}, "ReplicationLag": {2: 9}, "MasterLinkHealthStatus": {1: 1, 2: 0}, "GetTypeCmds": {0: 4, 1: 0, 2: 0}, "GetTypeCmdsLatency": {0: 5}, "SetBasedCmds": {},
 	} {
 		if got := get(t, s, node, name); fmt.Sprint(got) != fmt.Sprint(values) {
 			t.Errorf("%s: %v, not %v", name, got, values)
