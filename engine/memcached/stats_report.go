@@ -55,7 +55,11 @@ func (x *call) threads() string {
 func (x *call) reportSettings() {
 	e, c := x.e, x.e.conf
 	x.statNum("maxbytes", e.store.MaxMemory())
-	x.statNum("maxconns", c.Int("maxclients"))
+	most := c.Int("maxclients")
+	if server := e.server.Load(); server != nil {
+		most = min(most, int64(server.MaxClients())) // the limit of open files may allow fewer
+	}
+	x.statNum("maxconns", most)
 	x.statNum("tcpport", c.Int("port"))
 	x.statNum("udpport", c.Int("udp-port"))
 	x.stat("inter", interfaces(c))

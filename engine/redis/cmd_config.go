@@ -5,6 +5,7 @@ package redis
 import (
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/cachesrv/cachesrv/config"
@@ -37,7 +38,11 @@ func cmdCONFIGGET(c *client) error {
 			if len(pattern) == len(name) { // a plain name comes back as the client spelled it
 				name = string(pattern)
 			}
-			found = append(found, pair{name, v.Text()})
+			text := v.Text()
+			if v.Row().Name == "maxclients" {
+				text = strconv.FormatInt(c.e.maxClients(), 10)
+			}
+			found = append(found, pair{name, text})
 			break
 		}
 		return true

@@ -164,6 +164,7 @@ func (e *Engine) Samples(give func(stat.Sample)) {
 			}
 		}
 	}
+	exporterSamples(r, give)
 	e.insight.Samples(tx, int(e.settings.Int("metrics-prefixes")), keyNames, give)
 	give(stat.Sample{Name: "instance_info", Kind: stat.KindGauge, Help: "1, with what the instance is as labels.", Labels: facts, Value: 1})
 }
@@ -214,7 +215,13 @@ func (s each[T]) lines(r *reading, out *infoText) {
 }
 
 func (s each[T]) samples(r *reading, give func(stat.Sample)) {
-	s.visit(r, func(name string, of T) { stat.Samples(s.rows, of, give, stat.Label{Name: s.label, Value: name}) })
+	s.visit(r, func(name string, of T) {
+		labels := []stat.Label{{Name: s.label, Value: name}}
+		if more, has := any(of).(labelled); has {
+			labels = append(labels, more.labels()...)
+		}
+		stat.Samples(s.rows, of, give, labels...)
+	})
 }
 
 // zero reads what exists in the original alone, for those who look for it.

@@ -4,6 +4,7 @@ package stat
 
 import (
 	"fmt"
+	"reflect"
 	"strconv"
 	"strings"
 )
@@ -120,18 +121,18 @@ func Append(b []byte, v any) []byte {
 	return fmt.Append(b, v)
 }
 
+// number takes numbers of every size: a row of another type would be missing from monitoring without notice.
 func number(v any) (float64, bool) {
-	switch v := v.(type) {
-	case int:
-		return float64(v), true
-	case int64:
-		return float64(v), true
-	case uint64:
-		return float64(v), true
-	case float64:
-		return v, true
-	case Shown:
-		return v.Value, true
+	if shown, is := v.(Shown); is {
+		return shown.Value, true
+	}
+	switch v := reflect.ValueOf(v); {
+	case v.CanInt():
+		return float64(v.Int()), true
+	case v.CanUint():
+		return float64(v.Uint()), true
+	case v.CanFloat():
+		return v.Float(), true
 	}
 	return 0, false
 }

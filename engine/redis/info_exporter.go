@@ -1,0 +1,40 @@
+// Metrics and labels that redis_exporter derives from CONFIG GET and from text fields of INFO. Common alert rules use them.
+
+package redis
+
+import (
+	"strconv"
+
+	"github.com/cachesrv/cachesrv/engine/stat"
+)
+
+var configRows = []infoRow{
+	stat.Gauge("config_maxclients", "Connection limit in force.", "", func(r *reading) any { return r.e.maxClients() }),
+	stat.Gauge("config_maxmemory", "Memory limit in bytes; 0 if there is none.", "", func(r *reading) any { return r.e.store.MaxMemory() }),
+}
+
+func exporterSamples(r *reading, give func(stat.Sample)) {
+	stat.Samples(configRows, r, give)
+	if p := r.primary(); p != nil {
+		give(stat.Sample{Name: "slave_info", Kind: stat.KindGauge, Help: "1 on a replica, with its primary as labels.", Value: 1, Labels: []stat.Label{
+			{Name: "master_host", Value: p.host}, {Name: "master_port", Value: strconv.Itoa(p.port)},
+			{Name: "read_only", Value: strconv.Itoa(flagOf(r.e.settings.Bool("replica-read-only")))},
+		}})
+	}
+}
+
+// labelled is a thing whose samples have more labels than its name.
+type labelled interface{ labels() []stat.Label }
+
+func (f replicaFigures) labels() []stat.Label {
+	return []stat.Label{{Name: "slave_ip", Value: f.ip}, {Name: "slave_port", Value: strconv.Itoa(f.port)}}
+}
+
+// maxClients is the setting, or less if the limit of open files allows no more.
+func (e *Engine) maxClients() int64 {
+	limit := e.settings.Int("maxclients")
+	if s := e.server.Load(); s != nil {
+		limit = min(limit, int64(s.MaxClients()))
+	}
+	return limit
+}
