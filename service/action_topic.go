@@ -7,6 +7,7 @@ package service
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -47,17 +48,43 @@ func wrongTopic(format string, values ...any) error {
 
 func topicNotFound() error { return sns.NotFoundException.New("Topic does not exist") }
 
-// setAttribute changes what can be changed of a topic.
+// featuresOff are the attributes of features that topics do not have, with the value that turns each off. Terraform sends them.
+var featuresOff = map[string]string{
+	"FifoTopic": "false", "ContentBasedDeduplication": "false", "TracingConfig": "PassThrough", "KmsMasterKeyId": "", "DeliveryPolicy": "", "ArchivePolicy": "",
+}
+
+var feedbackAttribute = regexp.MustCompile(`^(Application|Firehose|HTTP|Lambda|SQS)(SuccessFeedbackSampleRate|(Success|Failure)FeedbackRoleArn)$`)
+
+const maxPolicy = 30 << 10
+
+// setAttribute changes what can be changed of a topic. A Policy is stored and not evaluated: the service has one account,
+// and whoever may call its API may do everything. A sample rate has no effect without a role, as in SNS, and there are no roles.
 func (t *topic) setAttribute(name, value string) error {
-	switch {
+	off, isFeature := featuresOff[name]
+	rate, notNumber := strconv.Atoi(value)
+	switch feedback := feedbackAttribute.MatchString(name); {
 	case name == "DisplayName" && len(value) <= 100:
 		t.Title = value
 	case name == "SignatureVersion" && (value == "1" || value == "2"):
 		t.Signature = value
+	case value == "" && (isFeature || feedback || name == "Policy"):
+		delete(t.Attributes, name)
+	case isFeature && value == off, feedback && strings.HasSuffix(name, "Rate") && notNumber == nil && rate >= 0 && rate <= 100,
+		name == "Policy" && len(value) <= maxPolicy && json.Valid([]byte(value)) && strings.HasPrefix(strings.TrimSpace(value), "{"):
+		if t.Attributes == nil {
+			t.Attributes = map[string]string{}
+		}
+		t.Attributes[name] = value
 	default:
-		return wrongTopic("AttributeName: topics of cachesrv have a DisplayName and a SignatureVersion of 1 or 2, not a %s of %q", name, value)
+		return wrongTopic("AttributeName: topics of cachesrv have a DisplayName, a SignatureVersion of 1 or 2, a Policy in JSON and sample rates of 0 to 100, not a %s of %.100q", name, value)
 	}
 	return nil
+}
+
+// defaultPolicy allows everything to the account that owns a topic.
+func defaultPolicy(arn string) string {
+	return fmt.Sprintf(`{"Version":"2008-10-17","Id":"__default_policy_ID","Statement":[{"Sid":"__default_statement_ID","Effect":"Allow","Principal":{"AWS":"*"},`+
+		`"Action":"SNS:*","Resource":%q,"Condition":{"StringEquals":{"AWS:SourceOwner":%q}}}]}`, arn, account)
 }
 
 func (s *Service) createTopic(_ context.Context, in *sns.CreateTopicInput) (*sns.CreateTopicOutput, error) {
@@ -108,10 +135,12 @@ func (s *Service) getTopicAttributes(_ context.Context, in *sns.GetTopicAttribut
 	if t == nil {
 		return nil, topicNotFound()
 	}
-	return &sns.GetTopicAttributesOutput{Attributes: map[string]string{
-		"TopicArn": in.TopicArn, "Owner": account, "DisplayName": t.Title, "SignatureVersion": t.Signature,
+	attributes := map[string]string{
+		"Policy": defaultPolicy(in.TopicArn), "TopicArn": in.TopicArn, "Owner": account, "DisplayName": t.Title, "SignatureVersion": t.Signature,
 		"SubscriptionsConfirmed": strconv.Itoa(len(t.Subscriptions)), "SubscriptionsPending": "0", "SubscriptionsDeleted": "0",
-	}}, nil
+	}
+	maps.Copy(attributes, t.Attributes)
+	return &sns.GetTopicAttributesOutput{Attributes: attributes}, nil
 }
 
 // changeTopic is change with SNS's error for a topic that is not there.
@@ -163,6 +192,9 @@ func (one *subscription) setAttribute(name, value string) error {
 	if is, err := strconv.ParseBool(value); name == "RawMessageDelivery" && err == nil {
 		one.Raw = is
 		return nil
+	}
+	if value == "" && slices.Contains([]string{"DeliveryPolicy", "FilterPolicy", "RedrivePolicy", "ReplayPolicy", "SubscriptionRoleArn"}, name) {
+		return nil // it turns off what is not there
 	}
 	return wrongTopic("AttributeName: subscriptions of cachesrv have RawMessageDelivery, true or false, and no %s", name)
 }

@@ -29,6 +29,7 @@ type topic struct {
 	Title         string            `json:",omitempty"` // DisplayName
 	Signature     string            // the version of its messages' signatures
 	Tags          map[string]string `json:",omitempty"`
+	Attributes    map[string]string `json:",omitempty"` // that callers have set and that change nothing: see setAttribute
 	Subscriptions []subscription
 }
 

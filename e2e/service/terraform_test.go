@@ -1,5 +1,5 @@
-// Terraform itself, with Amazon's provider. It has to be installed, and the provider lie in one of Terraform's directories for plugins or in a mirror that
-// TF_CLI_CONFIG_FILE names: in the test's network there is nothing to load it from. provider_test.go makes the same calls without both.
+// Terraform itself, with Amazon's provider. The task campaign:terraform installs both, with a mirror that TF_CLI_CONFIG_FILE
+// names: in the test's network there is nothing to load the provider from. provider_test.go makes the same calls without them.
 
 //go:build terraform
 

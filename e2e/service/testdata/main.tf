@@ -18,7 +18,11 @@ provider "aws" {
   skip_requesting_account_id  = true
   skip_metadata_api_check     = true
   skip_region_validation      = true
-  endpoints { elasticache = "http://127.0.0.1:4566" }
+  endpoints {
+    elasticache = "http://127.0.0.1:4566"
+    cloudwatch  = "http://127.0.0.1:4566"
+    sns         = "http://127.0.0.1:4566"
+  }
   default_tags { tags = { made = "terraform" } }
 }
 
@@ -169,6 +173,39 @@ resource "aws_elasticache_cluster" "replica" {
   replication_group_id = aws_elasticache_replication_group.secret.id
 }
 
+resource "aws_sns_topic" "plain" {
+  name = "plain"
+}
+
+resource "aws_sns_topic" "alarms" {
+  name         = "alarms"
+  display_name = var.more ? "Alarms of the shop" : null
+}
+
+resource "aws_sns_topic_policy" "alarms" {
+  arn = aws_sns_topic.alarms.arn
+  policy = jsonencode({
+    Version   = "2012-10-17"
+    Statement = [{ Effect = "Allow", Principal = { Service = "cloudwatch.amazonaws.com" }, Action = "sns:Publish", Resource = aws_sns_topic.alarms.arn }]
+  })
+}
+
+resource "aws_cloudwatch_metric_alarm" "memory" {
+  alarm_name          = "memory"
+  namespace           = "AWS/ElastiCache"
+  metric_name         = "DatabaseCapacityUsagePercentage"
+  dimensions          = { CacheClusterId = aws_elasticache_cluster.redis.id }
+  statistic           = "Maximum"
+  period              = 60
+  evaluation_periods  = var.more ? 5 : 3
+  comparison_operator = "GreaterThanThreshold"
+  threshold           = 90
+  alarm_actions       = [aws_sns_topic.alarms.arn]
+}
+
+data "aws_elasticache_subnet_group" "default" {
+  name = "default"
+}
 data "aws_elasticache_replication_group" "plain" {
   replication_group_id = aws_elasticache_replication_group.plain.id
 }
