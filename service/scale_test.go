@@ -59,7 +59,7 @@ func (p *paper) pass(minutes int, percent float64) {
 		for _, c := range p.caches() {
 			for _, sh := range c.Shards {
 				for _, n := range sh.Nodes {
-					p.used[n.ID] += percent / 100 * 60 * float64(runtime.NumCPU())
+					p.used[n.ID] += percent / 100 * 60 * float64(max(runtime.NumCPU()-1, 1))
 					figures := metrics.InfoFigures(fmt.Sprintf("role:%s\r\nuptime_in_seconds:9999\r\nused_cpu_user:%f\r\nused_cpu_sys:0", map[bool]string{true: "master", false: "slave"}[n.ID == sh.Primary], p.used[n.ID]))
 					list = append(list, metrics.Reading{Node: observed(c, sh, n), Figures: figures})
 				}
