@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -49,5 +51,15 @@ func TestMaxClientsIsWhatFileDescriptorsAllow(t *testing.T) {
 	c.Send("stats settings\r\n")
 	if lines := c.UntilEnd(); !strings.Contains(strings.Join(lines, " ")+" ", "STAT maxconns "+limit+" ") {
 		t.Errorf("the limit is %s, and stats settings says %q", limit, lines)
+	}
+}
+
+func TestInfoWithRestoreRenamed(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "redis.conf")
+	if err := os.WriteFile(path, []byte("rename-command restore \"\"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if info := harness.Redis(t, "--config="+path).Dial(t).Do("INFO", "stats"); !strings.Contains(info.Raw, "dump_payload_sanitizations:0") {
+		t.Errorf("INFO answers %s", info)
 	}
 }

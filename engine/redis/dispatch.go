@@ -432,6 +432,7 @@ func (c *client) journal(words [][]byte) {
 // reject answers a command that was not run.
 func (c *client) reject(cmd *command, err error) {
 	c.fail(c.refused(cmd, err))
+	c.closeOnReplicaWrite(err)
 	if cmd != nil {
 		c.st.row(cmd.id).rejected.Add(1)
 	}

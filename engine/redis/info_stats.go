@@ -94,7 +94,7 @@ func (e *Engine) countFigures() (f countFigures) {
 // restores is how many payloads have been read.
 func (e *Engine) restores() (n int64) {
 	for _, name := range []string{"restore", "restore-asking"} {
-		n += e.totals(e.table.find([]byte(name)).id).calls
+		n += e.totals(e.table.original(name).id).calls
 	}
 	return n
 }

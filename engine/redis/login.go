@@ -40,6 +40,9 @@ func (e *Engine) openUsers() error {
 			return &config.Error{Where: line.Where, Setting: line.Name, Err: err}
 		}
 	}
+	if err := e.table.renameAll(s.Get("rename-commands")); err != nil {
+		return &config.Error{Where: s.Source("rename-commands"), Setting: "rename-commands", Err: err}
+	}
 	lines, file := s.Directive("user"), s.Get("aclfile")
 	if file != "" && len(lines) > 0 {
 		return &config.Error{Where: lines[0].Where, Setting: "user", Err: errors.New("users are declared here and in the file that aclfile names; " +
