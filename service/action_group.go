@@ -85,13 +85,8 @@ func (s *Service) groupAsked(in *api.CreateReplicationGroupInput) (*cache, *layo
 	}); err != nil {
 		return nil, nil, err
 	}
-	for i, g := range in.NodeGroupConfiguration {
-		if in.SnapshotName != "" { // whose shards may have other numbers
-			break
-		}
-		if err := numbered(g.NodeGroupId, fmt.Sprintf("%04d", i+1)); err != nil {
-			return nil, nil, err
-		}
+	if err := l.nameShards(in); err != nil {
+		return nil, nil, err
 	}
 	c := &cache{ID: id, Group: true, Description: in.ReplicationGroupDescription, Engine: engine, Port: value(in.Port, 6379), Cluster: l.cluster, Compatible: !l.cluster && in.ClusterMode == modeCompatible,
 		AutomaticFailover: value(in.AutomaticFailoverEnabled, false), MultiAZ: value(in.MultiAZEnabled, false), TLS: value(in.TransitEncryptionEnabled, false),
@@ -100,14 +95,6 @@ func (s *Service) groupAsked(in *api.CreateReplicationGroupInput) (*cache, *layo
 		return nil, nil, err
 	}
 	return c, l, s.begins(c, in.SnapshotArns, l.cluster)
-}
-
-// numbered refuses a name for a shard that is not the one it gets.
-func numbered(asked, id string) error {
-	if asked != "" && asked != id {
-		return api.InvalidParameterValueException.New("Node groups are numbered in their order: NodeGroupId %s would be %s", asked, id)
-	}
-	return nil
 }
 
 // protect says how clients of a new group are encrypted, and by which password they come in.
@@ -170,7 +157,7 @@ func (s *Service) addShards(c *cache, l *layout) error {
 	}
 	c.Shards = nil
 	for i := range l.shards {
-		c.Shards = append(c.Shards, &shard{ID: fmt.Sprintf("%04d", i+1)})
+		c.Shards = append(c.Shards, &shard{ID: l.shardID(i)})
 	}
 	if c.Cluster {
 		c.Configuration = addresses[0]

@@ -108,7 +108,7 @@ func (s *Service) reviseGroup(c *cache, in *api.ModifyReplicationGroupInput, r *
 	return consistent(c)
 }
 
-// changeEngine makes a redis a valkey, or the other way round. The version is the newest if the caller names none.
+// changeEngine makes a redis a valkey, or the other way round. The version is the default if the caller names none.
 func (c *cache) changeEngine(engine string, r *revision) error {
 	if engine == "" || strings.EqualFold(engine, c.Engine) {
 		return nil
@@ -202,6 +202,9 @@ func (s *Service) revise(c *cache, r *revision, used int64) error {
 		return err
 	}
 	if r.version != "" {
+		if err := c.checkUpgrade(v); err != nil {
+			return err
+		}
 		c.Version = v.told(r.version)
 		if current := s.findParameters(c.Parameters); r.parameters == "" && (current == nil || current.Family != v.family) {
 			if !strings.HasPrefix(c.Parameters, defaultPrefix) {

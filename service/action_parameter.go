@@ -5,6 +5,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"regexp"
 	"slices"
@@ -214,6 +215,9 @@ func describeParameters(g *parameterGroup, source string) (list []api.Parameter)
 		} else {
 			d.DataType = "integer"
 		}
+		if d.Description = cmp.Or(p.doc, d.Description); p.choices != nil {
+			d.DataType, d.AllowedValues = "string", strings.Join(p.choices, ",")
+		}
 		if source == "" || source == d.Source || source == sourceDefault && d.Source == sourceSystem {
 			list = append(list, d)
 		}
@@ -249,7 +253,7 @@ func (s *Service) describeCacheEngineVersions(_ context.Context, in *api.Describ
 	for i := range versions {
 		v := &versions[i]
 		if (in.Engine == "" || in.Engine == v.engine) && (in.EngineVersion == "" || in.EngineVersion == v.version) &&
-			(in.CacheParameterGroupFamily == "" || in.CacheParameterGroupFamily == v.family) && (!in.DefaultOnly || v == newest(v.engine, "")) {
+			(in.CacheParameterGroupFamily == "" || in.CacheParameterGroupFamily == v.family) && (!in.DefaultOnly || v == defaultVersion(v.engine)) {
 			out.CacheEngineVersions = append(out.CacheEngineVersions, api.CacheEngineVersion{Engine: v.engine, EngineVersion: v.version, CacheParameterGroupFamily: v.family,
 				CacheEngineDescription: v.engine, CacheEngineVersionDescription: "cachesrv " + config.Version})
 		}

@@ -6,9 +6,7 @@ package service
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/cachesrv/cachesrv/service/api"
 )
@@ -60,14 +58,18 @@ func (s *Service) moreShards(c *cache, count int, places []api.ReshardingConfigu
 	if err != nil {
 		return api.InsufficientCacheClusterCapacityFault.New("There are no addresses for the nodes: %v", err)
 	}
-	last, _ := strconv.Atoi(c.Shards[len(c.Shards)-1].ID)
+	var asked []string
+	for _, p := range places {
+		asked = append(asked, p.NodeGroupId)
+	}
+	ids, err := newShardIDs(c.Shards, count, asked)
+	if err != nil {
+		return err
+	}
 	for i := range count {
-		sh := &shard{ID: fmt.Sprintf("%04d", last+1+i)}
+		sh := &shard{ID: ids[i]}
 		var zones []string
 		if i < len(places) {
-			if err := numbered(places[i].NodeGroupId, sh.ID); err != nil {
-				return err
-			}
 			zones = places[i].PreferredAvailabilityZones
 		}
 		if err := s.checkZones(zones...); err != nil {

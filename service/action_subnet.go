@@ -7,6 +7,7 @@ package service
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/cachesrv/cachesrv/service/api"
@@ -24,6 +25,24 @@ func (g *subnetGroup) setTags(tags map[string]string) { g.Tags = tags }
 
 func subnetGroupNotFound(name string) error {
 	return api.CacheSubnetGroupNotFoundFault.New("Cache Subnet Group %s does not exist.", name)
+}
+
+const defaultSubnetGroup = "default"
+
+// findSubnetGroup gives a group by name. Unless a caller has created one called default, that one is built in and limits nobody. s.mu is held.
+func (s *Service) findSubnetGroup(name string) *subnetGroup {
+	if g := s.subnetGroups.rows[name]; g != nil || name != defaultSubnetGroup {
+		return g
+	}
+	return &subnetGroup{Name: name, Description: "Default CacheSubnetGroup"}
+}
+
+// noSubnetGroupToChange is the error for a name that has no record.
+func noSubnetGroupToChange(name string) error {
+	if strings.EqualFold(name, defaultSubnetGroup) {
+		return api.InvalidParameterValueException.New("The subnet group default cannot be changed or deleted: create one of your own.")
+	}
+	return subnetGroupNotFound(name)
 }
 
 func (s *Service) subnetGroupAs(g *subnetGroup) *api.CacheSubnetGroup {
@@ -72,7 +91,7 @@ func (s *Service) modifyCacheSubnetGroup(_ context.Context, in *api.ModifyCacheS
 		return nil, err
 	}
 	if g == nil {
-		return nil, subnetGroupNotFound(in.CacheSubnetGroupName)
+		return nil, noSubnetGroupToChange(in.CacheSubnetGroupName)
 	}
 	s.admitOthers()
 	return &api.ModifyCacheSubnetGroupOutput{CacheSubnetGroup: s.subnetGroupAs(g)}, nil
@@ -83,7 +102,7 @@ func (s *Service) deleteCacheSubnetGroup(_ context.Context, in *api.DeleteCacheS
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.subnetGroups.rows[name] == nil {
-		return nil, subnetGroupNotFound(name)
+		return nil, noSubnetGroupToChange(name)
 	}
 	for _, c := range s.caches() {
 		if c.SubnetGroup == name {
@@ -98,13 +117,16 @@ func (s *Service) describeCacheSubnetGroups(_ context.Context, in *api.DescribeC
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	out := &api.DescribeCacheSubnetGroupsOutput{}
-	for _, g := range s.subnetGroups.all() {
-		if name == "" || name == g.Name {
-			out.CacheSubnetGroups = append(out.CacheSubnetGroups, *s.subnetGroupAs(g))
+	list := s.subnetGroups.all()
+	if name != "" {
+		if list = []*subnetGroup{s.findSubnetGroup(name)}; list[0] == nil {
+			return nil, subnetGroupNotFound(name)
 		}
+	} else if s.subnetGroups.rows[defaultSubnetGroup] == nil && slices.ContainsFunc(s.caches(), func(c *cache) bool { return c.SubnetGroup == defaultSubnetGroup }) {
+		list = append(list, s.findSubnetGroup(defaultSubnetGroup))
 	}
-	if name != "" && len(out.CacheSubnetGroups) == 0 {
-		return nil, subnetGroupNotFound(name)
+	for _, g := range list {
+		out.CacheSubnetGroups = append(out.CacheSubnetGroups, *s.subnetGroupAs(g))
 	}
 	return out, nil
 }

@@ -101,6 +101,9 @@ func (s *Service) tagged(arn string) (tags map[string]string, put func(map[strin
 		if r := s.subnetGroups.rows[id]; r != nil {
 			return r.Tags, func(tags map[string]string) error { return retag(s.subnetGroups, id, tags) }, nil
 		}
+		if s.findSubnetGroup(id) != nil {
+			return nil, func(map[string]string) error { return noSubnetGroupToChange(id) }, nil
+		}
 		return nil, nil, subnetGroupNotFound(id)
 	case "user":
 		if r := s.users.rows[id]; r != nil {

@@ -64,6 +64,14 @@ func (u *user) access() string {
 	return strings.Join(words, " ") + keptFromClients
 }
 
+// namesChannels reports whether the access string has a rule about channels. Then no default widens it.
+func (u *user) namesChannels() bool {
+	return slices.ContainsFunc(strings.Fields(strings.ToLower(u.Access)), func(word string) bool {
+		word = strings.Trim(word, "()")
+		return strings.HasPrefix(word, "&") || word == "allchannels" || word == "resetchannels"
+	})
+}
+
 // hashed gives passwords as they are kept.
 func hashed(passwords []string) (list []string, err error) {
 	if len(passwords) > mostPasswords {
@@ -232,13 +240,13 @@ func (s *Service) deleteUser(_ context.Context, in *api.DeleteUserInput) (*api.D
 		}
 		return nil, userNotFound(id)
 	}
-	for _, g := range s.userGroups.all() {
-		if !slices.Contains(g.Users, id) {
-			continue
-		}
-		if u.Name == defaultUser {
+	groups := slices.DeleteFunc(s.userGroups.all(), func(g *userGroup) bool { return !slices.Contains(g.Users, id) })
+	for _, g := range groups { // before any of them is changed
+		if u.Name == defaultUser && g.Engine != engineValkey {
 			return nil, api.DefaultUserAssociatedToUserGroupFault.New("User %s is the default user of user group %s.", id, g.ID)
 		}
+	}
+	for _, g := range groups {
 		if _, err := s.userGroups.change(g.ID, func(g *userGroup) error {
 			g.Users = slices.DeleteFunc(g.Users, func(other string) bool { return other == id })
 			return nil

@@ -124,7 +124,7 @@ func (s *Service) userGroupAs(g *userGroup) *api.UserGroup {
 	return out
 }
 
-// checkMembers refuses a group without a default user, and one with two users of a name. s.mu is held.
+// checkMembers refuses a group of redis without a default user, and one with two users of a name. s.mu is held.
 func (s *Service) checkMembers(g *userGroup) error {
 	names := map[string]bool{}
 	for i, id := range g.Users {
@@ -138,26 +138,33 @@ func (s *Service) checkMembers(g *userGroup) error {
 		}
 		names[u.Name] = true
 	}
-	if !names[defaultUser] {
+	if !names[defaultUser] && g.Engine != engineValkey {
 		return api.DefaultUserRequired.New("User group needs to contain a user with the user name default.")
 	}
 	return nil
 }
 
-// membersOf are the lines of the access control list that user groups make. s.mu is held.
-func (s *Service) membersOf(groups []string) (lines []string) {
-	for _, id := range groups {
+// membersOf are the lines of the access control list that a cache's user groups make. s.mu is held.
+func (s *Service) membersOf(c *cache) (lines []string) {
+	allChannels, hasDefault := s.parameterOf(c, parameterNamed(c.Engine, pubsubDefault)) == "allchannels", false
+	for _, id := range c.Users {
 		g := s.userGroups.rows[id]
 		if g == nil {
 			continue
 		}
 		for _, id := range g.Users {
-			if u := s.findUser(id); u != nil {
-				lines = append(lines, fmt.Sprintf("user %s %s", u.Name, u.rule()))
+			u := s.findUser(id)
+			if u == nil {
+				continue
 			}
+			rule := u.rule()
+			if allChannels && !u.namesChannels() {
+				rule = "allchannels " + rule
+			}
+			lines, hasDefault = append(lines, fmt.Sprintf("user %s %s", u.Name, rule)), hasDefault || u.Name == defaultUser
 		}
 	}
-	if len(lines) == 0 { // whoever asked for users does not want everybody let in
+	if !hasDefault { // a list without that user would let everybody in
 		lines = append(lines, "user "+defaultUser+" off")
 	}
 	return lines

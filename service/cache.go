@@ -52,6 +52,7 @@ type cache struct {
 	Memory      int64 // of a node, in bytes
 	Port        int
 	Parameters  string // the parameter group
+	Defaults    int    `json:",omitempty"` // which defaults of parameters it was created with: see currentDefaults
 	Standby     bool   `json:",omitempty"` // each node of a memcached has a second one that takes its place
 	Shards      []*shard
 	LastNode    int // the highest number that a node has had: none is given twice. Of memcached: how often one has come or gone
@@ -74,6 +75,8 @@ type cache struct {
 	Tokens   []string  `json:",omitempty"` // SHA-256 of the passwords of the user default; none: it needs none. An empty one in front: clients may do without still
 	TokenSet time.Time `json:",omitzero"`  // when they were last changed
 	Users    []string  `json:",omitempty"` // user groups
+
+	SASLPassword string `json:",omitempty"` // the AUTH token of a memcached in clear text, as its password file needs it
 
 	TLS     bool   `json:",omitempty"`
 	Clear   bool   `json:",omitempty"` // clients may do without TLS still, or again

@@ -69,7 +69,7 @@ func (s *Service) setDetails(c *cache, d *details) error {
 	if err := c.schedule(d.retention, d.snapshotWindow, d.maintenanceWindow); err != nil {
 		return err
 	}
-	c.Secret = rand.Text()
+	c.Secret, c.Defaults = rand.Text(), currentDefaults
 	c.MinorUpgrades, c.SubnetGroup, c.SecurityGroups, c.Topic = value(d.minorUpgrades, true), strings.ToLower(d.subnetGroup), d.securityGroups, d.topic
 	c.Tags, err = tagsOf(d.tags)
 	return err
@@ -96,7 +96,7 @@ func (s *Service) from(c *cache, name string, d *details) error {
 		}
 	}
 	c.From, d.nodeType = r.Name, cmp.Or(d.nodeType, r.Of.NodeType)
-	c.Rewrite = c.Cluster || c.AtRest != r.Of.AtRest || c.AtRest && s.keyFile(c) != s.keyFile(r.Of)
+	c.Rewrite = c.Cluster || r.Of.Cluster && r.Of.Shards[0].ID != "0001" || c.AtRest != r.Of.AtRest || c.AtRest && s.keyFile(c) != s.keyFile(r.Of)
 	return nil
 }
 

@@ -21,6 +21,7 @@ type layout struct {
 	replicas []int      // of each shard
 	slots    []string   // likewise, as in 0-8191
 	zones    [][]string // likewise
+	ids      []string   // likewise; nil: 0001 and on
 }
 
 const mostShards = 90

@@ -171,7 +171,7 @@ func (s *Service) checkAccess(securityGroups []string, subnetGroup string) error
 			return api.InvalidParameterValueException.New("There is no security group %s. This makes it, for clients of the networks that you name: cachesrv service allow %s 10.0.0.0/8", id, cmp.Or(strings.ToLower(id), "NAME"))
 		}
 	}
-	if subnetGroup != "" && s.subnetGroups.rows[strings.ToLower(subnetGroup)] == nil {
+	if subnetGroup != "" && s.findSubnetGroup(strings.ToLower(subnetGroup)) == nil {
 		return subnetGroupNotFound(subnetGroup)
 	}
 	return nil

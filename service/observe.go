@@ -198,6 +198,11 @@ func (a *asked) read(on machine) (err error) {
 }
 
 func (a *asked) ask() error {
+	if a.cache.SASLPassword != "" {
+		lines, err := a.link.statsWithSASL(lookPatience, a.cache.Secret)
+		a.Figures = metrics.StatsFigures(lines)
+		return err
+	}
 	if a.cache.memcached() {
 		lines, err := a.link.stats(lookPatience)
 		a.Figures = metrics.StatsFigures(lines)

@@ -3,6 +3,9 @@
 package service
 
 import (
+	"bufio"
+	"errors"
+	"net"
 	"testing"
 
 	"github.com/cachesrv/cachesrv/service/metrics"
@@ -24,5 +27,35 @@ func TestReplicasGetTheLagOfTheirOwnPrimary(t *testing.T) {
 	addLags(nodes)
 	if nodes[1].Figures["primary.lag_ms"] != 62000 || nodes[2].Figures != nil || nodes[3].Figures != nil {
 		t.Errorf("%v, %v, %v", nodes[1].Figures, nodes[2].Figures, nodes[3].Figures)
+	}
+}
+
+// saslServer answers a login with a status, and the request for statistics that follows with two of them.
+func saslServer(t *testing.T, status byte) *link {
+	ours, theirs := net.Pipe()
+	t.Cleanup(func() { ours.Close() })
+	go func() {
+		defer theirs.Close()
+		server := &link{conn: theirs, in: bufio.NewReader(theirs)}
+		if key, value, err := server.readFrame(); err != nil || key != "PLAIN" || value != "\x00"+serviceUser+"\x00secret" {
+			return
+		}
+		if _, err := theirs.Write(append([]byte{0x81, opcodeSASLAuth, 0, 0, 0, 0, 0, status}, make([]byte, 16)...)); err != nil {
+			return
+		}
+		if _, _, err := server.readFrame(); err == nil { // the client reports what is missing
+			_ = errors.Join(server.sendFrame(opcodeStat, "cmd_get", "5"), server.sendFrame(opcodeStat, "bytes", "7"), server.sendFrame(opcodeStat, "", ""))
+		}
+	}()
+	return &link{conn: ours, in: bufio.NewReader(ours)}
+}
+
+func TestReadingOfAMemcachedWithSASL(t *testing.T) {
+	a := &asked{cache: &cache{Engine: engineMemcached, Secret: "secret", SASLPassword: "token"}, link: saslServer(t, 0)}
+	if err := a.ask(); err != nil || a.Figures["cmd_get"] != 5 || a.Figures["bytes"] != 7 {
+		t.Errorf("%v, %v", a.Figures, err)
+	}
+	if a.link = saslServer(t, 0x20); a.ask() == nil {
+		t.Error("a refused login is no error")
 	}
 }

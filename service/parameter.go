@@ -7,6 +7,7 @@ package service
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/config"
+	"github.com/cachesrv/cachesrv/engine/redis"
 	"github.com/cachesrv/cachesrv/service/api"
 )
 
@@ -26,14 +28,25 @@ type parameter struct {
 	initial string // what it is in a new group, if not the setting's default
 	fixed   bool   // cannot be changed
 	first   bool   // says what a group is made as, and no more after that
-	doc     string // of one that is no setting
+	doc     string // of one that is no setting, or has other values than its setting
+
+	shown   string                    // the default in the parameter's own unit, where the setting is left alone
+	legacy  string                    // replaces initial for caches that were created before currentDefaults
+	choices []string                  // the values that it takes, if its setting does not say
+	convert func(value string) string // to the setting's value; "" leaves the setting as it is
+	valid   func(value string) error  // of one whose values are not a list
 }
 
 const (
 	reservedPercent   = "reserved-memory-percent"
 	reservedMemcached = "memcached_connections_overhead"
 	clusterEnabled    = "cluster-enabled"
+	pubsubDefault     = "acl-pubsub-default"
+	renameCommands    = "rename-commands"
 )
+
+// currentDefaults is cache.Defaults of a new cache.
+const currentDefaults = 1
 
 // redisParameters are named as the settings are, where no other is given.
 var redisParameters = []parameter{
@@ -47,7 +60,7 @@ var redisParameters = []parameter{
 	{name: "zset-max-listpack-entries", old: "zset-max-ziplist-entries"}, {name: "zset-max-listpack-value", old: "zset-max-ziplist-value"},
 	{name: "hll-sparse-max-bytes"}, {name: "stream-node-max-bytes"}, {name: "stream-node-max-entries"}, {name: "tracking-table-max-keys"},
 	{name: "lazyfree-lazy-eviction"}, {name: "lazyfree-lazy-expire"}, {name: "lazyfree-lazy-server-del"}, {name: "lazyfree-lazy-user-del"}, {name: "lazyfree-lazy-user-flush"},
-	{name: "activerehashing"}, {name: "active-expire-effort"}, {name: "lfu-log-factor"}, {name: "lfu-decay-time"}, {name: "proto-max-bulk-len"}, {name: "busy-reply-threshold"},
+	{name: "activerehashing"}, {name: "active-expire-effort"}, {name: "lfu-log-factor"}, {name: "lfu-decay-time"}, {name: "proto-max-bulk-len"}, {name: "busy-reply-threshold", old: "lua-time-limit"},
 	{name: "repl-backlog-size"}, {name: "repl-backlog-ttl"}, {name: "repl-timeout"},
 	{name: "min-replicas-to-write", old: "min-slaves-to-write"}, {name: "min-replicas-max-lag", old: "min-slaves-max-lag"},
 	{name: "client-output-buffer-limit-normal-hard-limit", setting: outputLimits, word: 1}, {name: "client-output-buffer-limit-normal-soft-limit", setting: outputLimits, word: 2},
@@ -59,7 +72,14 @@ var redisParameters = []parameter{
 	{name: "client-output-buffer-limit-pubsub-soft-seconds", setting: outputLimits, word: 11},
 	{name: "activedefrag"}, {name: "active-defrag-cycle-min"}, {name: "active-defrag-cycle-max"}, {name: "active-defrag-ignore-bytes"}, {name: "active-defrag-max-scan-fields"},
 	{name: "active-defrag-threshold-lower"}, {name: "active-defrag-threshold-upper"},
-	{name: "cluster-require-full-coverage"}, {name: "cluster-allow-reads-when-down"}, {name: "cluster-allow-pubsubshard-when-down"},
+	{name: "cluster-require-full-coverage", initial: "no", legacy: "yes"}, {name: "cluster-allow-reads-when-down"},
+	{name: "cluster-allow-pubsubshard-when-down", old: "cluster-allow-pubsub-shard-when-down"},
+	{name: "client-query-buffer-limit"}, {name: "close-on-replica-write", old: "close-on-slave-write"}, {name: "replica-lazy-flush", old: "slave-lazy-flush"},
+	{name: renameCommands, valid: checkRenames},
+	{name: pubsubDefault, initial: "allchannels", legacy: "resetchannels", choices: []string{"allchannels", "resetchannels"},
+		doc: "Channels of a user whose access string names none: all or none."},
+	{name: "cluster-preferred-endpoint-type", initial: "ip", choices: []string{"ip", "tls-dynamic"},
+		doc: "Nodes have no host names, and their certificates name their addresses, so both values announce addresses."},
 	{name: clusterEnabled, initial: "no", first: true}, {name: "maxclients", initial: "65000", fixed: true},
 }
 
@@ -73,7 +93,42 @@ var memcachedParameters = []parameter{
 	{name: "large_memory_pages", setting: "large-pages"}, {name: "lock_down_paged_memory", setting: "lock-memory"}, {name: "verbosity", setting: "verbosity"},
 	{name: "chunk_size_growth_factor", setting: "slab-growth-factor"}, {name: "chunk_size", setting: "slab-min-size"}, {name: "requests_per_event", setting: "requests-per-event"},
 	{name: "slab_automove", setting: "slab-automove"}, {name: "hot_lru_pct", setting: "hot-lru-pct"}, {name: "warm_lru_pct", setting: "warm-lru-pct"}, {name: "temporary_ttl", setting: "temporary-ttl"},
+	{name: "track_sizes", setting: "track-sizes"}, {name: "maximize_core_file_limit", setting: "core-dumps"},
+	{name: "watcher_logbuf_size", setting: "watcher-buffer", shown: "256", doc: "Kilobytes of events that may wait for a client that watches.", convert: func(kb string) string { return kb + "kb" }},
+	// Of these three, the last one that is set decides.
+	evictionSwitch("lru_maintainer", "memcached-lru"), evictionSwitch("expirezero_does_not_evict", "volatile-lru"), evictionSwitch("error_on_memory_exhausted", "noeviction"),
+	noEffect("hash_algorithm", "the hash function is fixed", "murmur3", "jenkins", "xxh3"),
+	noEffect("lru_crawler", "expired items are always removed", "1", "0"), noEffect("slab_reassign", "free memory always serves all sizes", "1", "0"),
+	noEffect("maxconns_fast", "a connection beyond the limit is always refused at once", "1", "0"),
+	noEffect("modern", "it switches features that are always on", "1", "0"), noEffect("no_modern", "it switches features that are always on", "0", "1"),
+	noEffect("inline_ascii_resp", "replies are not stored in items", "0", "1"),
+	{name: "slab_chunk_max", initial: "524288", doc: "Has no effect: an item is one block whatever its size."},
+	{name: "worker_logbuf_size", initial: "64", doc: "Has no effect: only watchers have buffers."},
 	{name: "max_simultaneous_connections", setting: "maxclients", initial: "65000", fixed: true},
+}
+
+// evictionSwitch is a parameter that selects an eviction policy when it is 1.
+func evictionSwitch(name, policy string) parameter {
+	return parameter{name: name, setting: "maxmemory-policy", initial: "0", choices: []string{"0", "1"}, doc: "1 selects the eviction policy " + policy + ".",
+		convert: func(value string) string { return map[string]string{"1": policy}[value] }}
+}
+
+// noEffect is a parameter that tunes something that this engine does not have. The first choice is its default.
+func noEffect(name, why string, choices ...string) parameter {
+	return parameter{name: name, initial: choices[0], choices: choices, doc: "Has no effect: " + why + "."}
+}
+
+// neededByService are the commands that the service and the nodes send to each other under their own names.
+var neededByService = strings.Fields(`acl asking auth bgsave cachesrv client cluster config dbsize exec failover hello info migrate multi
+	ping psync replconf replicaof restore restore-asking select slaveof slowlog sync`)
+
+func checkRenames(pairs string) error {
+	for i, word := range strings.Fields(strings.ToLower(pairs)) {
+		if i%2 == 0 && slices.Contains(neededByService, word) {
+			return fmt.Errorf("%s cannot be renamed, because the service needs it; access strings can keep it from users", word)
+		}
+	}
+	return redis.CheckRenames(pairs)
 }
 
 // parameterGroup is a record. Default groups, which nobody can change, are none.
@@ -100,16 +155,17 @@ func parametersOf(family string) []parameter {
 
 // row is the setting behind a parameter; nil: the service's own.
 func (p *parameter) row() *config.Row {
-	name := p.setting
-	if name == "" {
-		name = p.name
+	if p.setting == "" && p.doc != "" {
+		return nil
 	}
-	return config.Find(name)
+	return config.Find(cmp.Or(p.setting, p.name))
 }
 
 // value is what the parameter is in a new group.
 func (p *parameter) value(family string) string {
 	switch {
+	case p.shown != "":
+		return p.shown
 	case p.initial != "" || p.row() == nil:
 		return p.initial
 	case p.word > 0:
@@ -141,6 +197,9 @@ func parameterNamed(family, name string) *parameter {
 
 // translate gives what the server's setting is to be. Memcached's switches are 0 and 1.
 func (p *parameter) translate(value string) string {
+	if p.convert != nil {
+		return p.convert(value)
+	}
 	if slices.Equal(p.row().Choices(), []string{"yes", "no"}) {
 		switch value {
 		case "0":
@@ -155,11 +214,20 @@ func (p *parameter) translate(value string) string {
 // check has the server's own settings judge a value.
 func (p *parameter) check(family, value string) error {
 	r := p.row()
-	if r == nil {
-		if n, err := strconv.Atoi(value); err != nil || n < 0 || p.name == reservedPercent && n > 90 {
-			return errors.New("it must be a whole number, and leave memory for data")
-		}
+	switch n, err := strconv.Atoi(value); {
+	case p.choices != nil && !slices.Contains(p.choices, value):
+		return fmt.Errorf("it must be one of %s", strings.Join(p.choices, ", "))
+	case p.choices != nil:
 		return nil
+	case r == nil && (err != nil || n < 0 || p.name == reservedPercent && n > 90):
+		return errors.New("it must be a whole number, and leave memory for data")
+	case r == nil:
+		return nil
+	}
+	if p.valid != nil {
+		if err := p.valid(value); err != nil {
+			return err
+		}
 	}
 	words := []string{p.into("", value)}
 	if p.word > 0 {
@@ -211,31 +279,37 @@ func (s *Service) parametersFor(name string, v *version) (string, error) {
 
 // applyParameters writes what a cache's group says into settings, and gives how many percent of the memory are kept from data. s.mu is held.
 func (s *Service) applyParameters(c *cache, settings map[string]string) (reserved int64) {
-	g := s.findParameters(c.Parameters)
-	if g == nil { // of a state that was copied in parts
-		g = &parameterGroup{Family: defaultPrefix}
-	}
-	rows := parametersOf(g.Family)
-	if c.memcached() {
-		rows = memcachedParameters
-	}
+	rows := parametersOf(c.Engine)
 	for i := range rows {
 		p := &rows[i]
-		_, value, changed := g.given(p)
-		if !changed {
-			value = p.initial
-		}
+		value := s.parameterOf(c, p)
 		switch {
 		case p.name == reservedPercent:
 			reserved, _ = strconv.ParseInt(value, 10, 64)
 		case p.name == reservedMemcached:
 			megabytes, _ := strconv.ParseInt(value, 10, 64)
 			reserved = min(50, megabytes<<20*100/c.Memory)
-		case value != "" && !p.fixed && !p.first:
+		case value != "" && !p.fixed && !p.first && p.row() != nil && p.translate(value) != "":
 			settings[p.row().Name] = p.into(settings[p.row().Name], value)
 		}
 	}
 	return reserved
+}
+
+// parameterOf is the value that a parameter has for a cache; "": the setting's default. s.mu is held.
+func (s *Service) parameterOf(c *cache, p *parameter) string {
+	if g := s.findParameters(c.Parameters); g != nil { // nil in a state that was copied in parts
+		if _, value, changed := g.given(p); changed {
+			return value
+		}
+	}
+	if c.Defaults < currentDefaults && p.legacy != "" {
+		if r := p.row(); r != nil && r.Default == p.legacy {
+			return "" // its settings file stays as it is
+		}
+		return p.legacy
+	}
+	return p.initial
 }
 
 func noParameter(name string) error {

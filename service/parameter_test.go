@@ -81,7 +81,7 @@ func TestParametersOfOneSetting(t *testing.T) {
 func TestVersions(t *testing.T) {
 	for _, c := range []struct{ engine, asked, got string }{
 		{"redis", "", "7.1"}, {"redis", "7.0", "7.0"}, {"redis", "7.1.0", "7.1"}, {"redis", "6.x", "6.2"}, {"redis", "5.0.6", "5.0.6"}, {"redis", "9.1", ""},
-		{"valkey", "8", "8.1"}, {"memcached", "1.6.17", "1.6.17"}, {"memcached", "7.0", ""},
+		{"valkey", "8", "8.2"}, {"valkey", "", "8.2"}, {"valkey", "9.0", "9.0"}, {"valkey", "9", "9.1"}, {"memcached", "1.6.17", "1.6.17"}, {"memcached", "7.0", ""},
 	} {
 		v, err := versionOf(c.engine, c.asked)
 		if (v == nil) != (err != nil) || v != nil && v.version != c.got || v == nil && c.got != "" {

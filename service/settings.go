@@ -48,6 +48,7 @@ func (s *Service) settingsOf(c *cache, n *node) map[string]string {
 			all["enable-ssl"], all["tls-replication"] = "yes", "yes"
 			all["ssl-chain-cert"], all["ssl-key"], all["ssl-ca-cert"] = certFile, certKey, filepath.Join(s.options.Dir, authorityFile)
 		}
+		c.saslSettings(all)
 		return all
 	}
 	all["engine"], all["aclfile"] = engineRedis, usersFile
@@ -92,7 +93,7 @@ const keptFromClients = " -acl|setuser -acl|deluser -acl|load -acl|save -bgrewri
 func (s *Service) usersOf(c *cache) string {
 	lines := []string{fmt.Sprintf("user %s on >%s ~* &* +@all", serviceUser, c.Secret)}
 	if len(c.Users) > 0 {
-		lines = append(lines, s.membersOf(c.Users)...)
+		lines = append(lines, s.membersOf(c)...)
 	} else {
 		password := " nopass"
 		if len(c.Tokens) > 0 && c.Tokens[0] != "" {
@@ -113,7 +114,7 @@ func (s *Service) writeSettings(c *cache, n *node, m *member) error {
 	if err != nil {
 		return err
 	}
-	if !c.memcached() {
+	if users != "" {
 		if err := replacing.File(filepath.Join(m.dir, usersFile), users, 0o600); err != nil {
 			return err
 		}
@@ -131,7 +132,7 @@ func (s *Service) filesOf(c *cache, n *node) (settings, users string, err error)
 	all := s.settingsOf(c, n)
 	s.there(n, all)
 	text, err := yaml.Marshal(all) // in the order of the names
-	if !c.memcached() {
+	if users = c.saslUsers(); !c.memcached() {
 		users = s.usersOf(c)
 	}
 	return string(text), users, err
@@ -243,7 +244,7 @@ func (k *keeper) renewNode(c *cache, n *node, m *member) bool {
 	if m.askToRead(); behind {
 		k.changeNode(n.ID, func(n *node) { n.Behind = true })
 	}
-	if newUsers {
+	if newUsers && !c.memcached() { // which reads its users with its settings
 		if err := m.command("ACL", "LOAD"); err != nil {
 			m.log.Error("the server does not take its users", "error", err)
 			m.users = "" // again

@@ -88,6 +88,8 @@ func (s *Service) switched(in *api.SwitchEngineInput) (*cache, error) {
 		return nil, busyCluster(c)
 	case c.TLS || c.AtRest || len(c.Tokens) > 0 || len(c.Users) > 0:
 		return nil, api.InvalidParameterCombinationException.New("%s is protected by encryption or a password, which the other cache would not have", c.ID)
+	case !c.memcached() && s.parameterOf(c, parameterNamed(c.Engine, renameCommands)) != "":
+		return nil, api.InvalidParameterCombinationException.New("%s has renamed commands, which the copy may need: reset %s and reboot it first", c.ID, renameCommands)
 	}
 	return c, nil
 }

@@ -21,6 +21,9 @@ func (c *cache) setToken(token, strategy string) error {
 	if token == "" && strategy == "" {
 		return nil
 	}
+	if c.memcached() {
+		return c.setSASLToken(token, strategy)
+	}
 	c.TokenSet = time.Now().UTC()
 	if strategy == "DELETE" {
 		if token != "" {
@@ -47,9 +50,6 @@ func (c *cache) setToken(token, strategy string) error {
 
 // checkToken refuses a password that the cache cannot have.
 func (c *cache) checkToken(token string) error {
-	if c.memcached() {
-		return api.InvalidParameterCombinationException.New("An AUTH token is not available for the engine memcached")
-	}
 	if !c.TLS {
 		return api.InvalidParameterValueException.New("The AUTH token is only supported when encryption-in-transit is enabled")
 	}

@@ -5,6 +5,7 @@
 package service
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/cachesrv/cachesrv/service/api"
@@ -15,18 +16,41 @@ type version struct {
 	engine, version, family string
 }
 
-// versions are in ascending order for each engine: the last one is the default.
+// versions are in ascending order for each engine.
 var versions = []version{
 	{engineMemcached, "1.4.34", "memcached1.4"}, {engineMemcached, "1.5.10", "memcached1.5"}, {engineMemcached, "1.5.16", "memcached1.5"},
 	{engineMemcached, "1.6.6", "memcached1.6"}, {engineMemcached, "1.6.12", "memcached1.6"}, {engineMemcached, "1.6.17", "memcached1.6"}, {engineMemcached, "1.6.22", "memcached1.6"},
 	{engineRedis, "4.0.10", "redis4.0"}, {engineRedis, "5.0.6", "redis5.0"}, {engineRedis, "6.0", "redis6.x"}, {engineRedis, "6.2", "redis6.x"},
 	{engineRedis, "7.0", "redis7"}, {engineRedis, "7.1", "redis7"},
-	{engineValkey, "7.2", "valkey7"}, {engineValkey, "8.0", "valkey8"}, {engineValkey, "8.1", "valkey8"},
+	{engineValkey, "7.2", "valkey7"}, {engineValkey, "8.0", "valkey8"}, {engineValkey, "8.1", "valkey8"}, {engineValkey, "8.2", "valkey8"},
+	{engineValkey, "9.0", "valkey9"}, {engineValkey, "9.1", "valkey9"},
 }
 
-// versionOf finds the version that is asked for: "" is the newest, 7 or 7.x the newest of them.
+// defaultVersion is for callers who name none; nil for an unknown engine. Valkey's stays in the family valkey8, since such
+// callers may name a parameter group of that family.
+func defaultVersion(engine string) *version {
+	if engine == engineValkey {
+		return newest(engine, "valkey8")
+	}
+	return newest(engine, "")
+}
+
+// checkUpgrade refuses a version that is older than the cache's. c.Engine is the new engine already. From Valkey there
+// is a way back to the last Redis only.
+func (c *cache) checkUpgrade(to *version) error {
+	from, err := versionOf(c.Engine, c.Version)
+	if err != nil && c.Engine == engineRedis {
+		from = newest(engineRedis, "")
+	}
+	if from != nil && slices.Index(versions, *to) < slices.Index(versions, *from) {
+		return api.InvalidParameterCombinationException.New("Cannot modify %s from version %s to %s %s: a downgrade needs a new cache, restored from a snapshot", c.ID, c.Version, to.engine, to.version)
+	}
+	return nil
+}
+
+// versionOf finds the version that is asked for: "" is the default, 7 or 7.x the newest of them.
 func versionOf(engine, asked string) (*version, error) {
-	latest := newest(engine, "")
+	latest := defaultVersion(engine)
 	if latest == nil {
 		return nil, api.InvalidParameterValueException.New("%q is no engine: want redis, valkey or memcached", engine)
 	}
