@@ -271,8 +271,8 @@ func (b *streams) welcome(l *listener, conn net.Conn) {
 // connected makes the stream of an admitted connection.
 func (b *streams) connected(l *listener, conn net.Conn, peer netip.AddrPort) *stream {
 	c := b.srv.newConn(l, peer, -1, b, b.srv.now())
-	st := &stream{backend: b, c: c, conn: conn, raw: conn}
-	st.wake.L = &st.run
+	st := &stream{backend: b, c: c, conn: conn, raw: conn, run: make(owner, 1)}
+	st.wake.L = st.run
 	c.stream = st
 	return st
 }

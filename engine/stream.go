@@ -23,13 +23,20 @@ type stream struct {
 	conn    net.Conn
 	raw     net.Conn // what conn lies on: itself without TLS
 
-	run     sync.Mutex // guards what follows and the owner's fields of c
-	wake    sync.Cond  // the reader waits here until it may go on
-	flying  int        // bytes the writer has taken out of c.out and not yet written
-	writing bool       // a writer is at work
+	run     owner     // guards what follows and the owner's fields of c
+	wake    sync.Cond // the reader waits here until it may go on
+	flying  int       // bytes the writer has taken out of c.out and not yet written
+	writing bool      // a writer is at work
 	timer   *time.Timer
 	timerAt int64
 }
+
+// owner is a mutex that may be held while a command waits. Virtual time goes on while a goroutine is blocked on a
+// channel, but not while it is blocked on a sync.Mutex.
+type owner chan struct{}
+
+func (o owner) Lock()   { o <- struct{}{} }
+func (o owner) Unlock() { <-o }
 
 // serve is the reader: it opens the session, reads, and feeds what it reads.
 func (st *stream) serve() {

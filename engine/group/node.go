@@ -67,7 +67,7 @@ type moment struct{ term, revision uint64 }
 // NewNode makes the part of a process that has just started. The one before it may have acknowledged a heartbeat until
 // now.
 func NewNode(id, boot string, now time.Duration) *Node {
-	return &Node{id: id, boot: boot, state: &State{}, heard: now, promised: now + silence,
+	return &Node{id: id, boot: boot, state: &State{}, heard: now,
 		acks: map[string]ack{}, asked: map[string]uint64{}, bound: map[string]uint64{}}
 }
 
