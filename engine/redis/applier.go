@@ -183,13 +183,10 @@ func (a *Applier) Feed(in []byte, at int64) (taken int, err error) {
 				break
 			}
 			r.Words, r.From, r.To = words, at+int64(taken), at+int64(taken+used)
-			switch taken += used; {
-			case len(words) > 0:
-				n++
-			case n > 0: // an empty line, which keeps a connection alive, belongs to what is before it
+			if taken += used; len(words) == 0 && n > 0 && len(a.window[n-1].Words) == 0 { // a run of empty lines
 				a.window[n-1].To = r.To
-			case a.group == nil:
-				a.Applied = r.To
+			} else {
+				n++
 			}
 		}
 		if n == 0 {
@@ -214,8 +211,13 @@ func (a *Applier) Forget() {
 // one runs a command, or keeps it until the transaction that it is in is whole.
 func (a *Applier) one(r *replay.Command) error {
 	c, t := a.c, a.c.e.table
-	cmd, err := t.recorded(r.Words)
-	if err != nil && a.Strict && aboutSlots(r.Words) {
+	var cmd *command
+	var err error
+	if len(r.Words) > 0 {
+		cmd, err = t.recorded(r.Words)
+	}
+	// Empty lines stand for the gaps in a primary's append-only file, and must become gaps in this server's too.
+	if len(r.Words) == 0 || err != nil && a.Strict && aboutSlots(r.Words) {
 		if a.group == nil {
 			a.idle(r)
 			a.Applied = r.To

@@ -373,3 +373,19 @@ func TestApplierIsNotPaused(t *testing.T) {
 		t.Fatal("it waits")
 	}
 }
+
+// A primary sends the gaps of its append-only file as empty lines. They must reach the replica's file as gaps again.
+func TestEmptyLinesAreIdle(t *testing.T) {
+	r, _ := taped(t)
+	a := r.e.NewApplier(0)
+	var idle []int64
+	a.Idle = func(from, to int64) { idle = append(idle, from, to) }
+	set := request("set", "a", "1")
+	if _, err := a.Feed([]byte("\n"+set+"\n\n\n"+set), 0); err != nil {
+		t.Fatal(err)
+	}
+	n := int64(len(set))
+	if want := []int64{0, 1, 1 + n, 4 + n}; !slices.Equal(idle, want) || a.Applied != 4+2*n {
+		t.Errorf("idle stretches %v instead of %v; applied %d", idle, want, a.Applied)
+	}
+}

@@ -157,6 +157,8 @@ func (r *Reader) parse() (kind Kind, n, need int, err error) {
 		return r.annotation(b)
 	case '*':
 		return r.record(b)
+	case '\n': // a gap as a primary has sent it; earlier releases stored it so
+		return Annotation, len(b) - len(bytes.TrimLeft(b, "\n")), 0, nil
 	}
 	return 0, 0, 0, r.damaged(fmt.Sprintf("%q where a record or an annotation should begin", b[0]), false)
 }

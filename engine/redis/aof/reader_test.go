@@ -54,3 +54,24 @@ func TestNextHeldKeepsWords(t *testing.T) {
 		t.Errorf("%d records in %d runs", i, moved)
 	}
 }
+
+// A replica that caught up from its primary's files used to store their gaps as empty lines, and then did not start.
+func TestEmptyLinesAreAGap(t *testing.T) {
+	const record = "*1\r\n$4\r\nping\r\n"
+	text := record + "\n\n\n" + record
+	name := filepath.Join(t.TempDir(), "log")
+	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	f, err := vfs.OS.Open(name, os.O_RDONLY, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	r := NewReader(f, name, 0, int64(len(text)))
+	for i, want := range []Kind{Record, Annotation, Record} {
+		if kind, err := r.Next(); kind != want || err != nil || kind == Annotation && parseGap(r.Raw) != 3 {
+			t.Fatalf("item %d: kind %d, %q, %v", i, kind, r.Raw, err)
+		}
+	}
+}

@@ -41,6 +41,9 @@ func parseGap(line []byte) uint64 {
 		n, _ := digitsOf(text)
 		return uint64(n)
 	}
+	if len(line) > 0 && line[0] == '\n' {
+		return uint64(len(line))
+	}
 	return 0
 }
 
