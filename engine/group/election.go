@@ -209,7 +209,8 @@ func (b *ballot) compare(x, y *Claim) int {
 // current reports whether a server has as much as an in-sync replica, or is the former primary with all its data.
 func (b *ballot) current(c *Claim) bool {
 	return c.ID == b.s.Last && (c.Stopped || c.Durable) || slices.ContainsFunc(b.claims, func(o *Claim) bool {
-		return b.s.Find(o.ID).InStep && !o.Unfit && (o == c || c.Position.Contains(o.Position))
+		m := b.s.Find(o.ID)
+		return (m.InStep || m.Complete) && !o.Unfit && (o == c || c.Position.Contains(o.Position))
 	})
 }
 

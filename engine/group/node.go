@@ -125,7 +125,9 @@ func (n *Node) Quiet(now time.Duration) time.Duration {
 	}
 	quiet := Forever
 	for i := range n.state.Members {
-		if m := &n.state.Members[i]; n.mayTakeOver(m) || n.hasCopy(m) {
+		if m := &n.state.Members[i]; m.Complete { // a reply may begin to wait for it at any time
+			return 0
+		} else if n.mayTakeOver(m) || n.hasCopy(m) {
 			quiet = min(quiet, n.silentAt(m)-now)
 		}
 	}

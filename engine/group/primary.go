@@ -138,7 +138,7 @@ func (n *Node) Unbind(id string) { delete(n.bound, id) }
 // Needed returns the replicas that synchronous replies wait for.
 func (n *Node) Needed() (list []*Member) {
 	for i := range n.state.Members {
-		if m := &n.state.Members[i]; n.mayTakeOver(m) || m.ID != n.id && n.bound[m.ID] == m.Revision {
+		if m := &n.state.Members[i]; n.mayTakeOver(m) || m.Complete || m.ID != n.id && n.bound[m.ID] == m.Revision {
 			list = append(list, m)
 		}
 	}
@@ -172,10 +172,26 @@ func (n *Node) Drops(now time.Duration) (list []*Change) {
 	return list
 }
 
+// DropsSync is Drops under synchronous replication. waiting: a reply is waiting for replicas. Until one does, a silent
+// replica has every acknowledged write and can still be promoted. So it is dropped in two steps, first from the lease
+// and only then from the replies.
+func (n *Node) DropsSync(now time.Duration, waiting bool) []*Change {
+	list := n.Drops(now)
+	for _, c := range list {
+		c.Complete = !waiting && n.state.Level > 0
+	}
+	for i := range n.state.Members {
+		if m := &n.state.Members[i]; waiting && m.Complete && n.Leads() && !n.mayTakeOver(m) {
+			list = append(list, n.Overrule(m.ID, m.Revision))
+		}
+	}
+	return list
+}
+
 // Drop returns the change that removes a replica from the in-sync set; nil if it is not in it.
 func (n *Node) Drop(id string) *Change {
 	m := n.state.Find(id)
-	if m == nil || !n.mayTakeOver(m) {
+	if m == nil || !n.mayTakeOver(m) && !m.Complete {
 		return nil
 	}
 	return n.Overrule(id, m.Revision)

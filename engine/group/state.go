@@ -41,6 +41,7 @@ type Member struct {
 	Engine   string `json:",omitempty"` // whose data it has; "": nobody asks
 	Arbiter  bool   // it votes, and has no data
 	InStep   bool   // it follows the primary closely enough to take over
+	Complete bool   `json:",omitempty"` // it is not in sync, but no synchronous reply has been sent without it
 	Stays    bool   `json:",omitempty"` // it never takes over by itself
 	Level    int    `json:",omitempty"` // the highest that its program implements
 	Synced   uint64 `json:",omitempty"` // the latest primary whose data it had, as a growing number; 0: it never had a copy
@@ -97,7 +98,8 @@ type Change struct {
 	Fenced bool     `json:",omitempty"` // the former primary has no lease, so the member need not be in sync
 	Keep   []string `json:",omitempty"` // in-sync replicas, and the former primary, that stay in sync
 
-	Level int `json:",omitempty"` // Upgrade
+	Complete bool `json:",omitempty"` // Drop: replies go on waiting for an in-sync replica, until it is dropped again
+	Level    int  `json:",omitempty"` // Upgrade
 }
 
 var (
@@ -155,12 +157,12 @@ func (s *State) Apply(c *Change) (*State, error) {
 		if s.Primary == "" || s.Primary == m.ID {
 			return s, errLate
 		}
-		m.InStep, m.Synced = true, s.Find(s.Primary).Synced
+		m.InStep, m.Complete, m.Synced = true, false, s.Find(s.Primary).Synced
 	case Drop:
 		if s.Primary == "" {
 			return s, errLate
 		}
-		m.InStep = false
+		m.InStep, m.Complete = false, c.Complete && m.InStep
 	case Promote:
 		err = n.promote(m, c)
 	default:
@@ -175,7 +177,7 @@ func (s *State) Apply(c *Change) (*State, error) {
 
 // join takes a member in. Whoever had its address before is gone.
 func (s *State) join(m Member) error {
-	m.InStep, m.Synced, m.Revision = false, 0, s.Version
+	m.InStep, m.Complete, m.Synced, m.Revision = false, false, 0, s.Version
 	for _, other := range s.Members {
 		if other.ID != m.ID && other.Address() != m.Address() && m.Engine != "" && other.Engine != "" && other.Engine != m.Engine {
 			return fmt.Errorf("the servers of this group are of the engine %s, not %s", other.Engine, m.Engine)
@@ -192,7 +194,7 @@ func (s *State) join(m Member) error {
 		return nil
 	}
 	if m.Synced = old.Synced; old.Boot == m.Boot {
-		m.InStep = old.InStep
+		m.InStep, m.Complete = old.InStep, old.Complete
 	} else if s.Primary == m.ID {
 		s.Primary, s.Last = "", m.ID
 	}
@@ -244,8 +246,8 @@ func (s *State) promote(m *Member, c *Change) error {
 		switch o := &s.Members[i]; {
 		case o != m && (o.InStep || o.ID == former) && slices.Contains(c.Keep, o.ID):
 			o.InStep, o.Synced, o.Revision = true, m.Synced, s.Version
-		case o.InStep:
-			o.InStep, o.Revision = false, s.Version
+		case o.InStep || o.Complete:
+			o.InStep, o.Complete, o.Revision = false, false, s.Version
 		}
 	}
 	return nil

@@ -141,7 +141,7 @@ func (g *membership) demote() {
 // Place implements member.Server.
 func (g *membership) Place() member.Place {
 	h, offset := position(g.e.replicas.log)
-	p := member.Place{Priority: 100, History: h.ID, Offset: offset, Sync: g.waits.on(), Fault: g.faults.reason()}
+	p := member.Place{Priority: 100, History: h.ID, Offset: offset, Sync: g.waits.on(), Waiting: g.Holds(g.waits.safe.Load()), Fault: g.faults.reason()}
 	if r := g.e.replica.Load(); p.Fault == "" && r.follows() {
 		p.Follows = r.up.Load()
 	}

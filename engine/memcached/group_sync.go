@@ -97,6 +97,7 @@ func (d *durability) Reach(pos uint64) engine.Reached {
 	case !d.on() || pos <= d.safe.Load() && d.g.Fresh():
 		return engine.Open
 	}
+	d.g.Hold(pos)
 	d.Settle(pos)
 	return engine.Shut
 }

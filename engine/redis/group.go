@@ -189,7 +189,20 @@ func (g *membership) Place() member.Place {
 		priority = 0 // never by itself; CLUSTER FAILOVER does not ask for it
 	}
 	return member.Place{Follows: state == stageConnected.String(), History: e.changelog.History().ID, Offset: e.changelog.End(), Priority: priority,
-		Sync: g.durability.Int() != 0, Fault: e.follower.fault()}
+		Sync: g.durability.Int() != 0, Waiting: g.Holds(g.safe.Load()), Fault: g.fault()}
+}
+
+// fault says why the server cannot do its part: as a replica, or as a primary whose disk makes it refuse writes.
+func (g *membership) fault() string {
+	switch alert := g.e.alert.Load(); {
+	case alert&alertReplica != 0:
+		return g.e.follower.fault()
+	case alert&alertUnlogged != 0:
+		return "writes are refused because the append-only file cannot be written; free disk space"
+	case alert&alertUnsaved != 0:
+		return "writes are refused because snapshots fail; free disk space and run BGSAVE"
+	}
+	return ""
 }
 
 // Position implements member.Candidate.

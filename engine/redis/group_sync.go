@@ -81,6 +81,7 @@ func (g *membership) reach(pos uint64) engine.Reached {
 	case pos <= g.safe.Load() && g.Fresh():
 		return engine.Open
 	}
+	g.Hold(pos)
 	g.ask(pos)
 	return engine.Shut
 }

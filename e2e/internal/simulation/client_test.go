@@ -142,6 +142,9 @@ func (w *world) client(n *node, r *rand.Rand) {
 			}
 			return
 		}
+		if w.idle.Load() {
+			continue
+		}
 		if s == nil {
 			if s, _ = w.connect(n); s == nil {
 				continue

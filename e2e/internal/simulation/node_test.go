@@ -4,7 +4,6 @@ package simulation
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"net"
 	"strconv"
@@ -155,7 +154,12 @@ func (n *node) start() {
 	w.mu.Unlock()
 	w.net.change(func() { n.off = false })
 	if err := p.open(plan); err != nil {
-		panic(fmt.Sprintf("%s does not start: %v", n, err))
+		w.violate(5, "%s does not start: %v", n, err)
+		if p.server != nil {
+			p.close()
+			p.store.Close()
+		}
+		return
 	}
 	w.mu.Lock()
 	n.process = p

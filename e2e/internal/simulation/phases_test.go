@@ -139,6 +139,7 @@ func (w *world) loss() (planned bool) {
 	}
 	var active []undo
 	var lagging *node
+	idle := false
 	switch kind := w.rand.IntN(6); {
 	case kind <= 1 && !w.oneHost:
 		lost, powerCut = w.zone(lost[0].zone), true
@@ -158,10 +159,16 @@ func (w *world) loss() (planned bool) {
 	case kind == 4: // a replica has just been paused
 		lost, limit = []*node{w.primary(0)}, 10*time.Second
 		lagging = pick(w.rand, slices.DeleteFunc(w.servers(0), func(n *node) bool { return n == lost[0] })...)
+		if idle = w.rand.IntN(2) == 0; idle {
+			w.note("the clients are idle")
+			w.idle.Store(true)
+			time.Sleep(50 * time.Millisecond)
+		}
 		resume := w.pause(lagging)
 		time.Sleep(w.between(time.Second, 3*time.Second))
 		active = append(active, w.crash(lost[0], powerCut))
 		resume()
+		w.idle.Store(false)
 	}
 	if powerCut {
 		limit = max(limit, 6*time.Second)
@@ -173,9 +180,9 @@ func (w *world) loss() (planned bool) {
 			active = append(active, w.crash(n, powerCut))
 		}
 	}
-	// In sync mode a replica that was dropped does not qualify, even if it happens to have every write.
+	// In sync mode a replica does not qualify if writes may have been acknowledged without it.
 	recovers := func(shard int) bool {
-		return slices.ContainsFunc(w.servers(shard), func(n *node) bool { return !w.sync || n != lagging })
+		return slices.ContainsFunc(w.servers(shard), func(n *node) bool { return !w.sync || n != lagging || idle })
 	}
 	if w.await(4, limit, func() string {
 		return w.unwritable(since, func(shard int) bool { return orphaned[shard] && recovers(shard) })

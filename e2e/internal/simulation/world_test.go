@@ -49,6 +49,7 @@ type world struct {
 	keys        []string // one for each shard, and one more
 	began       time.Time
 	tokens      atomic.Int64
+	idle        atomic.Bool   // the clients send nothing
 	done        chan struct{} // ends the clients and the observer
 	running     sync.WaitGroup
 	outages     map[string][]time.Duration // see measure

@@ -189,7 +189,9 @@ func (d *door) greet(raw net.Conn) {
 	w := welcome{ID: m.id, Boot: m.boot, Error: m.refusal(&g), Generation: m.generation, Stop: m.stopNotice()}
 	if host, _, err := net.SplitHostPort(raw.RemoteAddr().String()); err == nil && g.Group == m.o.Group {
 		m.sighted(g.From, g.Stop)
-		m.meetGeneration(g.Generation, net.JoinHostPort(host, strconv.Itoa(g.Door)))
+		if at := net.JoinHostPort(host, strconv.Itoa(g.Door)); g.Generation > m.generation || m.isMistakenFounder(&g) {
+			m.supersede(g.Generation, at)
+		}
 	}
 	if m.met.welcomes(raw, &g); m.consensus.leader() == "" {
 		w.Met = m.met.all()
@@ -288,8 +290,8 @@ func (m *Member) connect(g *greeting, address string, patience time.Duration) (n
 		m.met.hear(w.Met)
 		m.sighted(w.ID, w.Stop)
 	}
-	if w.Error == errGeneration.Error() {
-		m.meetGeneration(w.Generation, address)
+	if w.Error == errGeneration.Error() && w.Generation > m.generation {
+		m.supersede(w.Generation, address)
 	}
 	if w.Within != "" {
 		m.desert(address, w.Within)

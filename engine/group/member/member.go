@@ -87,6 +87,7 @@ type Place struct {
 	Offset   uint64
 	Priority int
 	Sync     bool   `json:",omitempty"` // replication-durability is sync
+	Waiting  bool   `json:"-"`          // a synchronous reply is waiting for replicas
 	Fault    string `json:",omitempty"` // why it must not be promoted
 }
 
@@ -398,6 +399,10 @@ func (m *Member) run() {
 		case <-t.C:
 		case <-m.due:
 		}
+		var place Place
+		if m.o.Server != nil {
+			place = m.o.Server.Place()
+		}
 		m.mu.Lock()
 		joined := m.node.Joined() || m.leaving
 		now := m.clock()
@@ -408,6 +413,9 @@ func (m *Member) run() {
 			m.node.SetTimeout(m.o.Timeout())
 		}
 		drops := m.node.Drops(now)
+		if place.Sync || len(drops) == 0 { // without sync no reply waits, and no replica stays complete
+			drops = m.node.DropsSync(now, place.Waiting || !place.Sync)
+		}
 		claim, claims := m.node.Claims(now)
 		m.touch()
 		m.publish()

@@ -17,6 +17,7 @@ type Membership struct {
 	// The end of the lease, on the monotonic clock and on the wall clock: the former may stop while the host is suspended.
 	lease, day atomic.Int64
 	fresh      atomic.Int64                         // the end of the short lease, on the monotonic clock
+	held       atomic.Uint64                        // see Hold
 	renewal    atomic.Pointer[func() time.Duration] // see RenewBy
 	system     atomic.Pointer[engine.System]        // nil: the real host
 
@@ -64,6 +65,12 @@ func (s *Membership) confirm(until time.Time) { s.fresh.Store(int64(Clock(until)
 
 // Fresh reports whether the short lease lasts. Under synchronous replication replies wait while it does not.
 func (s *Membership) Fresh() bool { return int64(Clock(time.Now())) < s.fresh.Load() }
+
+// Hold records that a reply waits until the replicas have an offset.
+func (s *Membership) Hold(offset uint64) { s.held.Store(offset) }
+
+// Holds reports whether the last such reply is still waiting, when the replicas have everything up to safe.
+func (s *Membership) Holds(safe uint64) bool { return s.held.Load() > safe }
 
 // RenewBy has Leased ask for how long the lease lasts whenever it is over by what it knows; nil: nobody is asked.
 func (s *Membership) RenewBy(ask func() time.Duration) {

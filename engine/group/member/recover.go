@@ -45,11 +45,15 @@ func nextGeneration(g string) string {
 	return fmt.Sprintf("%08d-%s", n+1, rand.Text())
 }
 
-// meetGeneration is called with the generation of a peer. If that is later, this member accepts no more writes.
-func (m *Member) meetGeneration(generation, control string) {
-	if generation <= m.generation {
-		return
-	}
+// isMistakenFounder reports that this member has founded a group of its own at the address of a member of an existing
+// one with the same name and secret. That happens to a first server that loses its disk and has no group-join.
+func (m *Member) isMistakenFounder(g *greeting) bool {
+	_, plain := m.Agreed().(one)
+	return plain && g.Raft && g.To != m.id && g.From != m.id && len(m.o.Join) == 0 && m.generation == "" && len(m.Others()) == 0
+}
+
+// supersede ends this member's writes for good, and has it replaced by one that joins the group of a peer.
+func (m *Member) supersede(generation, control string) {
 	m.mu.Lock()
 	known := m.deserted
 	m.deserted = true
@@ -92,16 +96,16 @@ func (s *Membership) replace(change func(old *Member, o *Options) (reopen bool, 
 	return err
 }
 
-// rejoin discards the Raft log, and joins a later generation through one of its members.
+// rejoin discards the Raft log, and joins a generation of the group through one of its members.
 func (s *Membership) rejoin(generation, control string) {
 	m := s.Present()
 	for begin := time.Now(); m == nil && time.Since(begin) < patience; m = s.Present() { // it may still be opening
 		time.Sleep(fastTick)
 	}
-	if m == nil || m.generation >= generation {
+	if m == nil {
 		return
 	}
-	m.log.Warn("The group has been recovered without this member, which joins it again", "through", control)
+	m.log.Warn("The group has gone on without this member, which discards its Raft log and joins again", "through", control)
 	err := s.replace(func(old *Member, o *Options) (bool, error) {
 		o.generation, o.Join = generation, append([]string{control}, o.Join...)
 		return true, old.RemoveDir()

@@ -83,7 +83,7 @@ func (m *Member) status() Status {
 		return Status{StatusJoining, fmt.Sprintf("this process has not joined its group (%v)", m.health.join)}
 	case !m.node.Joined():
 		return Status{StatusJoining, "this process has not joined its group yet"}
-	case m.node.Leads() && time.Now().Before(m.leaseEnd(m.node.Until())):
+	case m.node.Leads() && fault == "" && time.Now().Before(m.leaseEnd(m.node.Until())):
 		return Status{Code: StatusOK}
 	case fault != "":
 		return Status{StatusFault, fault}
