@@ -53,7 +53,7 @@ func (t *Tx) LookAhead(db int, want []Wanted) {
 // bucketOf is the bucket in which a key was looked for last, or would have been; 0 if there is none. It locks nothing: a prefetch that waits for the
 // translation of its address would hold up a locked instruction, and with it the next key's.
 func (t *Tx) bucketOf(db int, k Key) arena.Ref {
-	return table.Place(t.s.mem, t.s.trails.of(t.s, db, k).Load(), k.Hash)
+	return table.Place(t.s.mem, t.s.trail(db, k), k.Hash)
 }
 
 // fetch is a list of buckets to be loaded with what they have under a hash each.

@@ -2,10 +2,10 @@
 
 package core
 
-// mostBeside is up to how many databases a store has others beside them: they cost some bytes a shard even while they are empty.
+// mostBeside is up to how many databases a store has others beside them: TakeOver visits every shard for each, while all clients wait.
 const mostBeside = 1024
 
-// spaces is for how many databases there is room in the shards.
+// spaces is for how many databases there is room in the catalog.
 func spaces(databases int) int {
 	if databases > mostBeside {
 		return databases
@@ -31,33 +31,10 @@ func (t *Tx) TakeOver() (items int) {
 	var doomed []*keyspace
 	for db := range s.databases {
 		doomed = t.take(db, doomed)
-		for i := range s.shards {
-			if s.uses(s.databases + db) {
-				s.takePlace(i, s.databases+db, db)
-			}
-		}
+		s.renumber(db, s.dbs[s.databases+db].Swap(s.blank))
 	}
+	s.trimSpaces()
 	return s.doom(doomed, false)
-}
-
-// takePlace moves what a shard has of one database to another, of which it has nothing.
-func (s *Store) takePlace(shard, from, to int) {
-	sh, first := &s.shards[shard], int(s.dbs[to].Load())
-	spaces := s.part(sh, to)
-	for i, ks := range s.part(sh, from) {
-		if ks == nil {
-			continue
-		}
-		items, expiring := ks.count.items.Load(), ks.count.expiring.Load()
-		ks.forget()
-		s.settleIn(shard, first+i, ks)
-		ks.count.items.Store(items)
-		ks.count.expiring.Store(expiring)
-		if ks.timers != nil {
-			ks.of = spaces
-		}
-	}
-	clear(s.part(sh, from))
 }
 
 // DropBeside empties the databases beside. Only inside Exclusive.
@@ -66,4 +43,5 @@ func (t *Tx) DropBeside() {
 	for db := t.s.databases; db < len(t.s.dbs); db++ {
 		t.s.doom(t.take(db, nil), false)
 	}
+	t.s.trimSpaces()
 }

@@ -89,12 +89,12 @@ func (ch *chooser) due(now int64) *evict.Candidate {
 func (ch *chooser) sample(s *Store, p evict.Policy, want int) {
 	ch.cands = ch.cands[:0]
 	volatile := p.Volatile()
-	all := len(s.seen(&s.shards[0]))
+	const all = math.MaxInt
 	for try := 0; try < 4*want+8 && len(ch.cands) < want; try++ {
 		if s.slots == 0 {
 			ch.sampleShard(s, ch.rand.IntN(len(s.shards)), 0, all, want, volatile, false)
 		} else if db, slot, ok := ch.draws.draw(s, ch.rand, volatile); ok {
-			at := int(s.dbs[db].Load()) + slot%s.perShard()
+			at := s.dbs[db].Load().at + slot%s.perShard()
 			ch.sampleShard(s, slot/s.perShard(), at, at+1, want, volatile, false)
 		}
 	}
@@ -110,7 +110,7 @@ func (ch *chooser) sample(s *Store, p evict.Policy, want int) {
 	}
 }
 
-// sampleShard takes candidates from one random bucket of some of a shard's keyspaces, the positions from pos up to to. exhaustive: it goes on to the next
+// sampleShard takes candidates from one random bucket of one of a shard's keyspaces at the positions from pos up to to. exhaustive: it goes on to the next
 // buckets until there is one. A shard that is locked by somebody is left out, unless exhaustive, as are buckets that a snapshot would have to be handed whole; a
 // shard that is held for long is so always.
 func (ch *chooser) sampleShard(s *Store, i, pos, to, want int, volatile, exhaustive bool) {
@@ -119,30 +119,56 @@ func (ch *chooser) sampleShard(s *Store, i, pos, to, want int, volatile, exhaust
 		return
 	}
 	defer sh.mu.Unlock()
-	for ; pos < to; pos++ {
-		ks := sh.spaces[pos]
-		if ks == nil || ks.tab.Len() == 0 || volatile && ks.count.expiring.Load() == 0 || s.asideAt(i*s.perShard()+pos&int(s.slots)) {
-			continue
+	pos, among := ch.pickSpace(s, i, pos, min(to, len(sh.spaces)), volatile)
+	if among == 0 {
+		return
+	}
+	mixed := among > 1
+	if mixed { // a sample from a single database would evict one of its keys, however hot they all are
+		want = len(ch.cands) + 1
+	}
+	ks := sh.spaces[pos]
+	n := ks.tab.Buckets()
+	bucket := ch.rand.IntN(n)
+	for range n {
+		if !exhaustive && (ks.apart(bucket) || s.toBeApart(ks, bucket)) {
+			return
 		}
-		n := ks.tab.Buckets()
-		bucket := ch.rand.IntN(n)
-		for range n {
-			if !exhaustive && (ks.apart(bucket) || s.toBeApart(ks, bucket)) {
-				break
-			}
-			found := ch.sampleBucket(s, ks.tab.At(bucket), pos, i, want, volatile)
-			if found || !exhaustive {
-				break
-			}
-			bucket = (bucket + 1) % n
+		if ch.sampleBucket(s, ks.tab.At(bucket), pos, i, want, volatile, mixed) || !exhaustive {
+			return
 		}
+		bucket = (bucket + 1) % n
 	}
 }
 
+// pickSpace draws one of the keyspaces of locked shard i at the positions from up to to, weighted by their evictable items.
+// among is how many have any.
+func (ch *chooser) pickSpace(s *Store, i, from, to int, volatile bool) (picked, among int) {
+	total := 0
+	for pos := from; pos < to; pos++ {
+		ks := s.shards[i].spaces[pos]
+		if ks == nil || !s.usesAt(pos) || s.asideAt(i*s.perShard()+pos&int(s.slots)) {
+			continue
+		}
+		n := ks.tab.Len()
+		if volatile {
+			n = int(ks.count.expiring.Load())
+		}
+		if n == 0 {
+			continue
+		}
+		total += n
+		if among++; among == 1 || ch.rand.IntN(total) < n {
+			picked = pos
+		}
+	}
+	return picked, among
+}
+
 // sampleBucket takes the candidates of a bucket. It reads every item's head and name: about 60 ns each. Of one that alone has more than are
-// wanted it takes random ones, since nobody would ever meet the last of them.
-func (ch *chooser) sampleBucket(s *Store, p table.Probe, pos, shard, want int, volatile bool) (found bool) {
-	alone, seen := len(ch.cands) == 0, 0
+// wanted, and for a mixed sample, it takes random ones, since nobody would ever meet the last of them.
+func (ch *chooser) sampleBucket(s *Store, p table.Probe, pos, shard, want int, volatile, mixed bool) (found bool) {
+	first, seen := len(ch.cands), 0
 	for p.Next() {
 		if volatile && !p.Marked() {
 			continue
@@ -151,8 +177,8 @@ func (ch *chooser) sampleBucket(s *Store, p table.Probe, pos, shard, want int, v
 		seen++
 		if len(ch.cands) < want {
 			ch.cands = append(ch.cands, s.candidate(p.Ref(), pos, shard))
-		} else if alone {
-			if at := ch.rand.IntN(seen); at < want {
+		} else if first == 0 || mixed {
+			if at := first + ch.rand.IntN(seen); at < want {
 				ch.cands[at] = s.candidate(p.Ref(), pos, shard)
 			}
 		}
@@ -174,7 +200,7 @@ func (s *Store) evict(c *evict.Candidate, why RemoveReason, now int64) bool {
 		return false
 	}
 	defer sh.mu.Unlock()
-	ks := sh.spaces[c.DB]
+	ks := sh.spaceAt(c.DB)
 	if ks == nil {
 		return false
 	}

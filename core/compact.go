@@ -63,10 +63,7 @@ func (s *Store) compact() (moved int) {
 	pace := s.compactionPace()
 	var later []place
 	for i := range s.shards {
-		for pos := range s.shards[i].spaces {
-			if !s.usesAt(pos) {
-				continue
-			}
+		for pos := range s.positions(&s.shards[i]) {
 			for bucket, more := 0, true; more; bucket += compactBatch {
 				if !pace.Rest() {
 					return moved
@@ -91,6 +88,14 @@ func (s *Store) compact() (moved int) {
 	return moved
 }
 
+func (s *Store) positions(sh *shard) int {
+	token := s.gate.RLock()
+	defer s.gate.RUnlock(token)
+	sh.mu.Lock()
+	defer sh.mu.Unlock()
+	return len(sh.spaces)
+}
+
 // compactionPace: there are no rests while somebody waits in Compact, nor when clients fill memory, which get no blocks from the spans that are being emptied.
 func (s *Store) compactionPace() *Pace {
 	pace, filled := s.Pace(), s.filled()
@@ -103,7 +108,7 @@ func (s *Store) compactSome(sh *shard, pos, bucket int, later *[]place) (moved i
 	defer s.gate.RUnlock(token)
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
-	ks := sh.spaces[pos]
+	ks := sh.spaceAt(pos)
 	if ks == nil || bucket >= ks.tab.Buckets() {
 		return 0, false
 	}

@@ -4,7 +4,8 @@
 // protocol; it gives values, bools and a few errors.
 //
 // The nouns, one file each: a Store owns everything; a shard is the part of it that one mutex guards, chosen by the top bits of
-// a key's hash; a keyspace is one database's part of a shard: a table of references, a count, a timing wheel. In cluster mode (Options.Slots)
+// a key's hash; a keyspace is one database's part of a shard: a table of references, a count, a timing wheel. Databases and keyspaces are
+// allocated at their first write. In cluster mode (Options.Slots)
 // the top bits are the key's hash slot, and a shard has one keyspace for each of its slots. An item is one
 // block of the arena: header, key, value. A Tx is a worker's handle: it enters the store for a batch of commands, locks the shards of a
 // command's keys, reads and writes.
@@ -20,7 +21,7 @@
 //
 // # Locks below the shards
 //
-// Below the shards' mutexes also lie those of their observers, of the queue of keyspace events, of a watcher's buffer, of the marks that policies
+// Below the shards' mutexes also lie those of their observers, of the catalog of databases, of the queue of keyspace events, of a watcher's buffer, of the marks that policies
 // make of their clocks, and of the change log. A transaction may run CONFIG SET, CLIENT or ACL with shards locked. So what those take (the settings,
 // the making of an eviction policy, the pause) lies below the shards too, and nobody holds it while waiting for a shard.
 //

@@ -15,10 +15,11 @@ func (t *Tx) Flush(db int, sync bool) (items int) {
 			doomed = t.take(d, doomed)
 		}
 	}
+	t.s.trimSpaces()
 	return t.s.doom(doomed, sync)
 }
 
-// take takes the keyspaces of a database out of their shards, and appends them to a list.
+// take takes the keyspaces of a database out of their shards, appends them to a list, and vacates the database.
 func (t *Tx) take(db int, list []*keyspace) []*keyspace {
 	if !t.s.uses(db) {
 		return list
@@ -29,6 +30,7 @@ func (t *Tx) take(db int, list []*keyspace) []*keyspace {
 			list = detach(list, part, j)
 		}
 	}
+	t.s.vacate(db)
 	return list
 }
 
@@ -83,8 +85,8 @@ func (t *Tx) Swap(a, b int) {
 	t.announceAll(func(d int, _ uint64) bool { return d == a }, b)
 	t.announceAll(func(d int, _ uint64) bool { return d == b }, a)
 	x, y := t.s.dbs[a].Load(), t.s.dbs[b].Load()
-	t.s.dbs[a].Store(y)
-	t.s.dbs[b].Store(x)
+	t.s.renumber(a, y)
+	t.s.renumber(b, x)
 }
 
 func (t *Tx) mustBeAlone() {

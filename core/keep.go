@@ -181,20 +181,23 @@ const (
 func (s *Store) saveSpaces(w *ledger.Writer) {
 	w.Section("databases")
 	for db := range s.databases {
-		w.Uint(uint64(int(s.dbs[db].Load()) / s.perShard()))
+		w.Uint(uint64(db)) // where it comes in each shard's list below
 	}
 	for i := range s.shards {
-		var saved *timers                         // those that keyspaces share are saved with the first
-		for _, ks := range s.seen(&s.shards[i]) { // beside them there is nothing at the end
-			w.Bool(ks != nil)
-			if ks == nil {
-				continue
-			}
-			ks.save(w)
-			w.Bool(ks.timers != nil && ks.timers != saved)
-			if ks.timers != nil && ks.timers != saved {
-				saved = ks.timers
-				saved.wheel.save(w)
+		var saved *timers             // those that keyspaces share are saved with the first
+		for db := range s.databases { // beside them there is nothing at the end
+			for place := range s.perShard() {
+				ks := s.spaceAt(&s.shards[i], db, place)
+				w.Bool(ks != nil)
+				if ks == nil {
+					continue
+				}
+				ks.save(w)
+				w.Bool(ks.timers != nil && ks.timers != saved)
+				if ks.timers != nil && ks.timers != saved {
+					saved = ks.timers
+					saved.wheel.save(w)
+				}
 			}
 		}
 	}

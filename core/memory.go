@@ -5,7 +5,6 @@ package core
 import (
 	"sync/atomic"
 	"time"
-	"unsafe"
 
 	"github.com/cachesrv/cachesrv/core/arena"
 )
@@ -38,13 +37,6 @@ func (s *Store) used() int64 {
 // fixed is the part of used that does not go with the items.
 func (s *Store) fixed() int64 {
 	return s.foreign.Load() + int64(s.evictor.current().Bytes()) + s.sizes.shards.Load()
-}
-
-// use takes note that there are keys at a position of databases. What the shards have for it counts from then on: in cluster mode that is half a megabyte, which nobody has touched before.
-func (s *Store) use(at int) {
-	if s.inUse[at].CompareAndSwap(false, true) {
-		s.sizes.shards.Add(int64(8*len(s.trails.words)/len(s.dbs)) + int64(s.places())*int64(8+unsafe.Sizeof(dbCount{})))
-	}
 }
 
 // Memory is what the store's memory is used for, in bytes.

@@ -61,7 +61,7 @@ func (t *Tx) withSpace(db, place int, f func(ks *keyspace)) {
 		return
 	}
 	t.within(place/t.s.perShard(), func(sh *shard) {
-		if ks := t.s.part(sh, db)[place%t.s.perShard()]; ks != nil {
+		if ks := t.s.spaceAt(sh, db, place); ks != nil {
 			f(ks)
 		}
 	})
@@ -112,7 +112,7 @@ func (t *Tx) each(db, first, places int, f func(Item) bool) {
 
 // eachAt visits a batch of the buckets that a database has at a place; false: f wants no more.
 func (t *Tx) eachAt(db, place int, w *eachWalk, f func(Item) bool) (on bool) {
-	t.within(place/t.s.perShard(), func(sh *shard) { on = t.eachSome(t.s.part(sh, db)[place%t.s.perShard()], w, f) })
+	t.within(place/t.s.perShard(), func(sh *shard) { on = t.eachSome(t.s.spaceAt(sh, db, place), w, f) })
 	return on
 }
 

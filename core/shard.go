@@ -11,13 +11,12 @@ import (
 	"github.com/cachesrv/cachesrv/core/table"
 )
 
-// shard is a part of the keys of every database. mu guards everything below it but the counts, which are only written under it.
+// shard is a part of the keys of every database. mu guards everything below it.
 type shard struct {
 	mu        sync.Mutex
-	spaces    []*keyspace // by position (Store.dbs), nil until the first item
-	count     []dbCount   // likewise
+	spaces    []*keyspace // by position (database.at), nil until the first item; only as long as needed
 	observers *observers  // nil without any
-	// A shard is a cache line.
+	_         [24]byte    // a shard is a cache line
 }
 
 // Who finds a shard locked looks again for some µs: the holder is nearly through, or another thread has taken its processor. That may be the one which waits, as when a
@@ -47,16 +46,13 @@ func (sh *shard) lock() {
 	sh.mu.Lock()
 }
 
-// dbCount is what can be asked about one database's part of a shard without the lock.
-type dbCount struct{ items, expiring atomic.Int64 }
-
 // keyspace is one database's part of a shard, in cluster mode one slot.
 type keyspace struct {
 	tab  table.Table // after whose changes tableChanged is called
 	walk *walk       // what a snapshot still has to see of it, nil without one
 
 	count   *dbCount
-	trail   *atomic.Uint64 // in Store.trails
+	trail   *atomic.Uint64 // both in a page of its database
 	*timers                // nil until the first expiry
 	bytes   int64          // of the items' blocks and what they own
 	owners  uint32         // items that own blocks besides their own
@@ -66,11 +62,8 @@ type keyspace struct {
 
 func (s *Store) shardOf(k Key) *shard { return &s.shards[k.Hash>>s.shift] }
 
-// at is the position of a key's keyspace in its shard.
-func (s *Store) at(db int, k Key) int { return int(s.dbs[db].Load()) + int(k.Hash>>slotShift&s.slots) }
-
 // space is a key's keyspace, nil if there is none yet. The shard is locked.
-func (s *Store) space(db int, k Key) *keyspace { return s.shardOf(k).spaces[s.at(db, k)] }
+func (s *Store) space(db int, k Key) *keyspace { return s.spaceAt(s.shardOf(k), db, s.placeOf(k.Hash)) }
 
 // makeSpace is space, made if needed; nil when memory is used up.
 func (s *Store) makeSpace(db int, k Key) *keyspace {
@@ -83,16 +76,8 @@ func (s *Store) makeSpace(db int, k Key) *keyspace {
 	}
 	s.sizes.tables.Add(int64(tab.Bytes()))
 	ks := &keyspace{tab: tab}
-	s.settleIn(int(k.Hash>>s.shift), s.at(db, k), ks)
+	s.settleIn(db, s.placeOf(k.Hash), ks)
 	return ks
-}
-
-// settleIn gives a keyspace its place: a position in a shard.
-func (s *Store) settleIn(shard, at int, ks *keyspace) {
-	sh := &s.shards[shard]
-	s.use(at / s.perShard())
-	sh.spaces[at], ks.count, ks.trail = ks, &sh.count[at], s.trails.at(s, shard, at)
-	ks.trail.Store(ks.tab.Trail())
 }
 
 // forget is for a keyspace that leaves its place.
@@ -110,7 +95,7 @@ func (s *Store) lookup(db int, k Key) (p table.Probe, it Item) {
 
 // seek is lookup with the caller's probe, see table.Seek. It leaves the keyspace alone, if there is one: in cluster mode that is seldom in the cache.
 func (s *Store) seek(db int, k Key, p *table.Probe) Item {
-	if trail := s.trails.of(s, db, k).Load(); trail != 0 {
+	if trail := s.trail(db, k); trail != 0 {
 		if arena.Debug && trail != s.space(db, k).tab.Trail() {
 			panic("core: a table has moved, and tableChanged was not called")
 		}
@@ -196,16 +181,6 @@ func (s *Store) gone(ks *keyspace, db int, p *table.Probe, it Item, why RemoveRe
 		}
 	}
 	s.remove(ks, p, it)
-}
-
-// database is the number under which a position of shard.spaces is known now.
-func (s *Store) database(at int) int {
-	for db := range s.dbs {
-		if int(s.dbs[db].Load()) == at&^int(s.slots) {
-			return db
-		}
-	}
-	return -1
 }
 
 // freeAll gives the memory of a keyspace back that nobody else knows any more. pause is called after every piece of some 10 µs; it

@@ -15,7 +15,7 @@ const (
 	slotBits  = 14
 	slotShift = 64 - slotBits // in cluster mode the slot is the top bits of a key's hash
 
-	// MostSlotted is how many databases a store may have in cluster mode: each takes half a megabyte, though no memory is touched for it before its first key.
+	// MostSlotted is how many databases a store may have in cluster mode: each takes half a megabyte once all its slots have keys.
 	MostSlotted = 1024
 
 	// slotShards is the least number of shards in cluster mode: what a wheel keeps of a hash has room for the slots of one shard, see short.
@@ -33,31 +33,11 @@ func (s *Store) places() int { return len(s.shards) * s.perShard() }
 // perShard is how many of them a shard has.
 func (s *Store) perShard() int { return int(s.slots) + 1 }
 
-// part is what a shard has of a database. The shard is locked.
-func (s *Store) part(sh *shard, db int) []*keyspace {
-	at := int(s.dbs[db].Load())
-	return sh.spaces[at : at+s.perShard()]
-}
-
-// seen is what a shard has of all databases that can be seen.
-func (s *Store) seen(sh *shard) []*keyspace { return sh.spaces[:s.databases*s.perShard()] }
-
-// counted is what a shard has counted of a database, by place.
-func (s *Store) counted(sh *shard, db int) []dbCount {
-	at := int(s.dbs[db].Load())
-	return sh.count[at : at+s.perShard()]
-}
-
-// countAt is what was counted of one place.
-func (s *Store) countAt(db, place int) *dbCount {
-	return &s.counted(&s.shards[place/s.perShard()], db)[place%s.perShard()]
-}
-
 // itemsBeside is the number of items that a key's database has in all slots of its shard.
 func (s *Store) itemsBeside(db int, k Key) (n int64) {
-	part := s.counted(s.shardOf(k), db)
-	for i := range part {
-		n += part[i].items.Load()
+	first := s.placeOf(k.Hash) &^ int(s.slots)
+	for i := range s.perShard() {
+		n += s.countAt(db, first+i).items.Load()
 	}
 	return n
 }
@@ -114,9 +94,11 @@ func (t *Tx) DropSlots(slots *Slots, sync bool) (items int) {
 	t.forgetTrackedIn(slots)
 	var doomed []*keyspace
 	for db := range t.s.databases {
+		if !t.s.uses(db) {
+			continue
+		}
 		for slot := range SlotCount {
-			if t.s.uses(db) && slots.Has(slot) {
-				part := t.s.part(&t.s.shards[slot/t.s.perShard()], db)
+			if part := t.s.part(&t.s.shards[slot/t.s.perShard()], db); part != nil && slots.Has(slot) {
 				doomed = detach(doomed, part, slot%t.s.perShard())
 			}
 		}

@@ -108,7 +108,7 @@ func (s *Store) snapshot(slots *Slots, apart Apart, began func(), sink func(db i
 
 func (n *Snapshot) begin(db, place int) {
 	sh := &n.s.shards[place/n.s.perShard()]
-	ks := n.s.part(sh, db)[place%n.s.perShard()]
+	ks := n.s.spaceAt(sh, db, place)
 	if ks == nil || ks.tab.Len() == 0 {
 		return
 	}
@@ -252,8 +252,8 @@ func (n *Snapshot) failed() bool {
 // AnyTimed tells whether the snapshot has values with timed parts. Only for its began, and as exact as that moment.
 func (s *Store) AnyTimed() bool {
 	for i := range s.shards {
-		for _, ks := range s.seen(&s.shards[i]) {
-			if ks != nil && ks.timed > 0 {
+		for pos, ks := range s.shards[i].spaces {
+			if ks != nil && ks.timed > 0 && s.usesAt(pos) {
 				return true
 			}
 		}

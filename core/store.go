@@ -26,12 +26,11 @@ type Store struct {
 	shift  uint8  // hash >> shift is the shard
 	slots  uint64 // in cluster mode how many slots a shard has, less one; else 0
 	seed   [2]uint64
-	trails trails
 	now    func() int64
 	gate   *xsync.RBMutex // shared: everybody in the store; exclusive: Tx.Exclusive
 
-	databases int            // that can be seen
-	dbs       []atomic.Int32 // database → position in shard.spaces, those beside behind the others; changed exclusively (Swap)
+	databases int // that can be seen
+	catalog
 
 	journal  Journal     // read under the gate, changed exclusively
 	observed atomic.Bool // some shard has observers
@@ -48,8 +47,7 @@ type Store struct {
 	aside    atomic.Pointer[Slots]                     // SetAside; nil: none
 	active   atomic.Bool                               // the sweeper runs
 
-	parts Parts         // set before use, nil if values have no parts
-	inUse []atomic.Bool // by position of databases in shard.spaces: there may be keys. Walks over all keyspaces leave the others out
+	parts Parts // set before use, nil if values have no parts
 
 	_       [64]byte     // what every request reads lies in other cache lines than what loops change
 	clock   atomic.Int64 // Unix ms of the last Tick of anybody: the time that policies see
@@ -129,21 +127,9 @@ func assemble(o Options, mem *arena.Arena) (*Store, error) {
 	if o.Slots {
 		s.slots = uint64(SlotCount/o.Shards - 1)
 	}
-	s.trails.make(s, spaces(o.Databases))
-	for i := range s.shards {
-		s.shards[i].spaces = make([]*keyspace, spaces(o.Databases)*s.perShard())
-		s.shards[i].count = make([]dbCount, spaces(o.Databases)*s.perShard())
-	}
-	s.databases, s.dbs, s.inUse = o.Databases, make([]atomic.Int32, spaces(o.Databases)), make([]atomic.Bool, spaces(o.Databases))
-	for db := range s.dbs {
-		s.dbs[db].Store(int32(db * s.perShard()))
-	}
 	s.sizes.shards.Store(int64(len(s.shards)) * int64(unsafe.Sizeof(shard{})))
-	for at := range s.inUse {
-		if !o.Slots || at == 0 {
-			s.use(at)
-		}
-	}
+	s.databases = o.Databases
+	s.initCatalog(spaces(o.Databases))
 	s.clock.Store(s.now())
 	if err := s.evictor.init(s, o); err != nil {
 		return nil, err
@@ -267,10 +253,6 @@ func (s *Store) quiet() bool {
 func (s *Store) Databases() int { return s.databases }
 func (s *Store) Shards() int    { return len(s.shards) }
 
-// uses tells whether a database may have keys, usesAt the same of the one at a position of shard.spaces.
-func (s *Store) uses(db int) bool   { return s.usesAt(int(s.dbs[db].Load())) }
-func (s *Store) usesAt(at int) bool { return s.inUse[at/s.perShard()].Load() }
-
 // Len is the number of items of a database, expired ones that were not yet removed included. It takes no lock.
 func (s *Store) Len(db int) int {
 	return s.total(db, false)
@@ -281,15 +263,18 @@ func (s *Store) total(db int, expiring bool) int {
 	if !s.uses(db) {
 		return 0
 	}
-	n, aside := int64(0), s.aside.Load()
-	for i := range s.shards {
-		part := s.counted(&s.shards[i], db)
-		for j := range part {
-			c := part[j].items.Load()
+	n, aside, d := int64(0), s.aside.Load(), s.dbs[db].Load()
+	for i := range d.pages {
+		p := d.pages[i].Load()
+		if p == s.blankPage {
+			continue
+		}
+		for j := range p.counts {
+			c := p.counts[j].items.Load()
 			if expiring && c != 0 {
-				c = part[j].expiring.Load()
+				c = p.counts[j].expiring.Load()
 			}
-			if c != 0 && (aside == nil || !aside.Has(i*s.perShard()+j)) {
+			if c != 0 && (aside == nil || !aside.Has(i*pagePlaces+j)) {
 				n += c
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -266,26 +267,27 @@ func (s *Store) loadPolicy(r *ledger.Reader) evict.Policy {
 // loadSpaces reads the databases that there were; more of them are empty.
 func (s *Store) loadSpaces(r *ledger.Reader, databases int) {
 	r.Section("databases")
-	seen := make([]bool, databases)
+	order := slices.Repeat([]int{vacant}, databases) // in which every shard lists the databases
 	for db := range databases {
 		at := r.Uint(uint64(databases - 1))
-		if seen[at] {
+		if order[at] != vacant {
 			r.Fail(ledger.ErrWords)
 		}
-		seen[at] = true
-		s.dbs[db].Store(int32(int(at) * s.perShard()))
+		order[at] = db
 	}
 	for i := range s.shards {
-		for pos := range databases * s.perShard() {
-			if r.Err() == nil && r.Bool() {
-				s.loadSpace(r, i, pos)
+		for _, db := range order {
+			for j := range s.perShard() {
+				if r.Err() == nil && r.Bool() {
+					s.loadSpace(r, db, i*s.perShard()+j)
+				}
 			}
 		}
 	}
 	s.sweeper.due.Store(s.now()) // the first look finds out what is due next
 }
 
-func (s *Store) loadSpace(r *ledger.Reader, shard, pos int) {
+func (s *Store) loadSpace(r *ledger.Reader, db, place int) {
 	root := r.Bytes(table.RootBytes)
 	if len(root) != table.RootBytes {
 		r.Fail(ledger.ErrWords)
@@ -297,14 +299,14 @@ func (s *Store) loadSpace(r *ledger.Reader, shard, pos int) {
 		return
 	}
 	ks := &keyspace{tab: table.Open(s.mem, tab)}
-	s.settleIn(shard, pos, ks)
+	pos := s.settleIn(db, place, ks)
 	items := uint64(tab.Len())
 	ks.bytes = int64(r.Uint(uint64(s.mem.Used())))
 	ks.owners, ks.timed = uint32(r.Uint(items)), uint32(r.Uint(items))
 	ks.count.expiring.Store(int64(r.Uint(items)))
 	ks.count.items.Store(int64(ks.tab.Len()))
 	s.sizes.tables.Add(int64(ks.tab.Bytes()))
-	of := s.sharing(s.shards[shard].spaces, pos)
+	of := s.sharing(s.shards[place/s.perShard()].spaces, pos)
 	if r.Bool() {
 		ks.timers = &timers{of: of}
 		if !ks.wheel.load(r, s.mem) {
