@@ -28,6 +28,7 @@ type body interface {
 type structure struct {
 	open  func(a *arena.Arena, root []byte) body
 	clone func(b body) (body, bool) // false: no memory
+	spare *sync.Pool                // of bodies for open; evicting and compacting would else leave garbage for every item
 }
 
 // structures has a row for each type whose items can own blocks. A new type is a row here.
@@ -45,8 +46,14 @@ func structureOf[T any, P interface {
 	body
 	Clone() (T, bool)
 }](open func(a *arena.Arena, root []byte) T) structure {
+	spare := &sync.Pool{New: func() any { return new(T) }}
 	return structure{
-		open:  func(a *arena.Arena, root []byte) body { t := open(a, root); return P(&t) },
+		open: func(a *arena.Arena, root []byte) body {
+			t := spare.Get().(*T)
+			*t = open(a, root)
+			return P(t)
+		},
+		spare: spare,
 		clone: func(b body) (body, bool) { t, ok := b.(P).Clone(); return P(&t), ok },
 	}
 }
@@ -121,8 +128,10 @@ func (s *Store) disown(it Item) {
 func (s *Store) freeRoot(t Type, root []byte) {
 	bytes := int64(binary.LittleEndian.Uint64(root))
 	if bytes <= freeAtOnce {
-		for b := openBody(s.mem, t, root); !b.FreeStep(freeStep); {
+		b := openBody(s.mem, t, root)
+		for !b.FreeStep(freeStep) {
 		}
+		structures[t].spare.Put(b)
 		return
 	}
 	s.sizes.dying.Add(bytes)
@@ -242,27 +251,13 @@ func (s *Store) compactBody(it Item, from uint64, budget int) (next uint64, move
 	b := s.body(it)
 	next, moved = b.Compact(from, budget)
 	b.Encode(it.Value())
+	structures[it.Type()].spare.Put(b)
 	return next, moved
 }
 
-// compactBig compacts one big structure, with its shard locked for some 50 µs at a time.
-func (s *Store) compactBig(at place, pace *Pace) (moved int) {
+// compactPiece compacts some 50 µs worth of a big structure. Its shard is locked.
+func (s *Store) compactPiece(at place, from uint64) (next uint64, moved int) {
 	const budget = 256
-	for from := uint64(0); ; {
-		var n int
-		if from, n = s.compactPiece(at, from, budget); from == 0 || !pace.Rest() {
-			return moved + n
-		}
-		moved += n
-	}
-}
-
-func (s *Store) compactPiece(at place, from uint64, budget int) (next uint64, moved int) {
-	token := s.gate.RLock()
-	defer s.gate.RUnlock(token)
-	sh := s.shardOf(at.key)
-	sh.mu.Lock()
-	defer sh.mu.Unlock()
 	ks := s.space(at.db, at.key)
 	if ks == nil {
 		return 0, 0

@@ -2,12 +2,17 @@
 
 package core
 
-import "time"
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+)
 
 const (
 	compactEvery = time.Second
 	compactShare = 32      // compaction begins when this part of the mapped pages could go back, …
 	compactMin   = 2 << 20 // … and at least so many bytes
+	sparePercent = 2       // a size class is compacted when it has so many percent more spans than it needs
 	compactBatch = 16      // buckets under one hold of a shard's lock: about 100 items, 10 µs when a quarter of them move
 )
 
@@ -22,11 +27,15 @@ func (s *Store) compactLoop() {
 		case <-s.compactNow:
 			s.Compact()
 			continue
+		case <-s.crowding.wake:
+			s.compactCrowded()
+			continue
 		case <-tick.C:
 		}
+		s.followActive()
 		s.notePeak(s.used())
 		if waste := s.mem.Waste(); !s.noCompact.Load() && waste > max(compactMin, s.mem.Mapped()/compactShare) && s.sizes.dying.Load() < waste/4 { // what is being freed may empty the same pages
-			s.compact()
+			s.compact(sparePercent)
 		}
 		s.mem.Decay()
 	}
@@ -49,76 +58,97 @@ func (s *Store) Compact() (moved int) {
 	s.counts.awaited.Add(1)
 	defer s.counts.awaited.Add(-1)
 	defer s.mem.Tidy()
-	return s.compact()
+	return s.compact(sparePercent)
 }
 
-// compact packs the blocks; the pages are left for Decay. The compactor calls it when churn has left enough behind.
-func (s *Store) compact() (moved int) {
+// compact packs the blocks of the classes that have percent spans to spare; the pages are left for Decay.
+func (s *Store) compact(percent int) (moved int) {
 	s.compacting.Lock()
 	defer s.compacting.Unlock()
-	if s.mem.Evacuate(2) == 0 {
+	defer s.mem.Settle()
+	if s.mem.Evacuate(percent) == 0 {
 		return 0
 	}
-	defer s.mem.Settle()
-	pace := s.compactionPace()
-	var later []place
-	for i := range s.shards {
-		for pos := range s.positions(&s.shards[i]) {
-			for bucket, more := 0, true; more; bucket += compactBatch {
-				if !pace.Rest() {
-					return moved
-				}
-				var n int
-				n, more = s.compactSome(&s.shards[i], pos, bucket, &later)
-				moved += n
-			}
-		}
+	p := new(compaction)
+	s.pass.Store(p)
+	defer s.pass.Store(nil)
+	for pace, more := s.compactionPace(), true; more && pace.Rest(); {
+		token := s.gate.RLock()
+		more = p.step(s)
+		s.gate.RUnlock(token)
 	}
-	for _, at := range later {
-		moved += s.compactBig(at, pace)
-	}
-	for i := range s.shards {
-		for from, more := uint64(0), true; more; more = from != 0 {
-			var n int
-			from, n = s.compactTracked(&s.shards[i], from)
-			moved += n
-		}
-	}
-	s.counts.moved.Add(int64(moved))
-	return moved
+	return int(p.moved.Load())
 }
 
-func (s *Store) positions(sh *shard) int {
-	token := s.gate.RLock()
-	defer s.gate.RUnlock(token)
-	sh.mu.Lock()
+// compaction is the position of a pass over all blocks. The compactor advances it, and so do writers that
+// fragment memory faster than it works (crowding.go).
+type compaction struct {
+	mu     sync.Mutex   // guards the position; taken inside the gate and before a shard's mutex
+	shard  atomic.Int64 // written under mu
+	pos    int
+	bucket int
+	later  []place // big structures of the last buckets, the last of which is in work
+	from   uint64  // cursor in that structure, or in the shard's tracked keys
+	moved  atomic.Int64
+}
+
+// step does some 10 to 50 µs of the work; false: none is left. The caller is in the store and has no shard locked.
+func (p *compaction) step(s *Store) (more bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	i := int(p.shard.Load())
+	if i == len(s.shards) {
+		return false
+	}
+	if !s.tryLock(i) || !p.stepIn(s, &s.shards[i]) { // a shard that is held for long is left to the next pass
+		p.pos, p.bucket, p.later, p.from = 0, 0, p.later[:0], 0
+		p.shard.Add(1)
+	}
+	return true
+}
+
+// stepIn is step in a locked shard, which it unlocks; false: the shard is done.
+func (p *compaction) stepIn(s *Store, sh *shard) (more bool) {
 	defer sh.mu.Unlock()
-	return len(sh.spaces)
+	for p.pos < len(sh.spaces) && (sh.spaces[p.pos] == nil || p.bucket >= sh.spaces[p.pos].tab.Buckets()) {
+		p.pos, p.bucket = p.pos+1, 0
+	}
+	moved, more := 0, true
+	switch last := len(p.later) - 1; {
+	case last >= 0:
+		if p.from, moved = s.compactPiece(p.later[last], p.from); p.from == 0 {
+			p.later = p.later[:last]
+		}
+	case p.from == 0 && p.pos < len(sh.spaces):
+		moved = s.compactBuckets(sh.spaces[p.pos], p.pos, p.bucket, &p.later)
+		p.bucket += compactBatch
+	default:
+		p.from, moved = sh.compactTracked(p.from)
+		more = p.from != 0
+	}
+	if moved > 0 {
+		p.moved.Add(int64(moved))
+		s.counts.moved.Add(int64(moved))
+	}
+	return more
 }
 
 // compactionPace: there are no rests while somebody waits in Compact, nor when clients fill memory, which get no blocks from the spans that are being emptied.
 func (s *Store) compactionPace() *Pace {
 	pace, filled := s.Pace(), s.filled()
-	pace.urgent = func() bool { return s.counts.awaited.Load() > 0 || filled() }
+	pace.urgent = func() bool { return s.counts.awaited.Load() > 0 || s.behind() || filled() }
 	return pace
 }
 
-func (s *Store) compactSome(sh *shard, pos, bucket int, later *[]place) (moved int, more bool) {
-	token := s.gate.RLock()
-	defer s.gate.RUnlock(token)
-	sh.mu.Lock()
-	defer sh.mu.Unlock()
-	ks := sh.spaceAt(pos)
-	if ks == nil || bucket >= ks.tab.Buckets() {
-		return 0, false
-	}
+// compactBuckets moves the blocks of a batch of buckets. The keyspace's shard is locked.
+func (s *Store) compactBuckets(ks *keyspace, pos, bucket int, later *[]place) (moved int) {
 	if moved = ks.tab.CompactSegment(bucket); moved > 0 {
 		s.tableChanged(ks, ks.tab.Bytes())
 	}
 	to := min(bucket+compactBatch, ks.tab.Buckets())
 	for i := bucket; i < to; i++ {
 		if ks.apart(i) {
-			return moved, true
+			return moved
 		}
 	}
 	for i := bucket; i < to; i++ {
@@ -127,5 +157,5 @@ func (s *Store) compactSome(sh *shard, pos, bucket int, later *[]place) (moved i
 	if ks.owners > 0 {
 		moved += s.compactBodies(ks, pos, bucket, to, later)
 	}
-	return moved, true
+	return moved
 }

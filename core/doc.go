@@ -12,7 +12,7 @@
 //
 // The request path: Tx.TryEnter → Tx.MakeRoom (writes) → Tx.Lock → Find, Read, Put, … → Record → Unlock → … → Leave.
 //
-// Lock order: the exclusive side (Store.gate, an xsync.RBMutex; every Tx holds its shared side between Enter and Leave) → the evictor → shard mutexes in
+// Lock order: the exclusive side (Store.gate, an xsync.RBMutex; every Tx holds its shared side between Enter and Leave) → the evictor, or the compactor's pass → shard mutexes in
 // ascending order → the mutex of a snapshot's sink → arena class → arena page heap. The background workers (sweeper, compactor,
 // snapshot) take the shared side and one shard at a time like any Tx.
 //
@@ -33,6 +33,7 @@
 //
 // Room is made before anything is locked, so the used memory is under the limit at all times and not on average. Victims are sampled from random
 // buckets of random shards. Policies for keys with an expiry read the mark in the table's slots and touch no other items.
+// The holes that eviction leaves are compacted as they arise, by writers too if the compactor falls behind (crowding.go).
 //
 // # Keys by hash slot
 //

@@ -152,11 +152,14 @@ func (e *evictor) resize(s *Store) {
 
 // MakeRoom evicts until need more bytes fit under the limit. Call it between Enter and Leave, without locks, with an estimate of what
 // the command adds; 0 asks whether there is room at all. ErrFull: nothing (more) may go, or it would not help. Without a limit it
-// costs one load, with one and nothing to do two more.
+// costs one load, with one and nothing to do a few more.
 func (t *Tx) MakeRoom(need int) error {
 	limit := t.s.evictor.limit.Load()
 	if limit == 0 || t.replays {
 		return nil
+	}
+	if t.s.mem.Active() > t.s.crowding.threshold.Load() {
+		t.assist(limit, need)
 	}
 	if t.s.used()+int64(need) <= limit {
 		if t.s.counts.overSince.Load() != 0 {
@@ -197,6 +200,7 @@ func (s *Store) SetMaxMemory(n int64) {
 	e.resizing.Lock()
 	e.resize(s)
 	e.resizing.Unlock()
+	s.followActive()
 	s.Shrink()
 }
 

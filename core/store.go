@@ -40,6 +40,7 @@ type Store struct {
 	alone    *Tx         // who holds the store exclusively, nil for nobody; as journal
 	walk     *Snapshot   // the running snapshot or nil; as journal
 	evictor  evictor
+	crowding crowding
 	taps     taps
 	onWork   atomic.Pointer[func(Work, time.Duration)] // nil: nobody wants to know
 	held     atomic.Bool                               // HoldExpiry
@@ -61,7 +62,8 @@ type Store struct {
 
 	tracking tracking
 
-	compacting sync.Mutex // one compaction at a time
+	compacting sync.Mutex                 // one compaction at a time
+	pass       atomic.Pointer[compaction] // of the running compaction; nil while there is none, or its spans are being chosen
 	compactNow chan struct{}
 	noCompact  atomic.Bool // the compactor works only when it is asked to
 	holds      holds
@@ -94,6 +96,7 @@ func Open(o Options) (*Store, error) {
 // Begin starts the sweeper and the compactor of a store that was opened with Options.Later. Until then it can be told what it must know before anybody uses it: one that
 // comes with data has work for them at once.
 func (s *Store) Begin() {
+	s.followActive() // the engine may have counted memory of its own since Open
 	s.start("sweeper", s.sweep)
 	s.start("compactor", s.compactLoop)
 }
@@ -134,6 +137,8 @@ func assemble(o Options, mem *arena.Arena) (*Store, error) {
 	if err := s.evictor.init(s, o); err != nil {
 		return nil, err
 	}
+	s.crowding.wake = make(chan struct{}, 1)
+	s.followActive()
 	s.sweeper.init(s.now())
 	s.heldFrom.Store(math.MaxInt64)
 	s.active.Store(!o.NoActiveSweep)

@@ -216,12 +216,8 @@ func (t *Tx) forgetTrackedIn(slots *Slots) {
 	}
 }
 
-// compactTracked moves what lies in evacuated spans, a piece at a time.
-func (s *Store) compactTracked(sh *shard, from uint64) (next uint64, moved int) {
-	token := s.gate.RLock()
-	defer s.gate.RUnlock(token)
-	sh.mu.Lock()
-	defer sh.mu.Unlock()
+// compactTracked moves what lies in evacuated spans, a piece at a time. The shard is locked.
+func (sh *shard) compactTracked(from uint64) (next uint64, moved int) {
 	if o := sh.observers; o != nil && o.tracked.made {
 		return o.tracked.Compact(from, compactTrackedStep)
 	}

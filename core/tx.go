@@ -40,6 +40,7 @@ type Tx struct {
 	serving *line   // the one that is
 	readers []byte  // scratch of Track
 
+	waitedAt int64    // the arena's active bytes when it last waited for the compactor
 	chooser  *chooser // nil until it evicts
 	tap      tap
 	recorded bool // the journal has got something

@@ -36,8 +36,9 @@ type Arena struct {
 	mapping []byte         // the range as the system gave it
 	file    *backing       // nil: the range is in no file
 
-	readable atomic.Uint64 // bytes of the range that a read cannot fail in: all, or as many as the file has
-	stripes  []stripe      // a power of two
+	readable atomic.Uint64             // bytes of the range that a read cannot fail in: all, or as many as the file has
+	stripes  []stripe                  // a power of two
+	marks    atomic.Pointer[pageMarks] // nil outside of an evacuation
 
 	_     [64]byte // what every access to a block reads lies in other cache lines than what changes with every block
 	large [kinds][largeClasses]largeTally
@@ -175,6 +176,12 @@ func (a *Arena) Used() (n int64) {
 	}
 	return n
 }
+
+// Active is how many bytes of pages hold spans: Used, and the free blocks between the live ones. It takes no lock.
+func (a *Arena) Active() int64 { return a.pages.active.Load() << pageBits }
+
+// Size is the length of the reserved range in bytes.
+func (a *Arena) Size() int64 { return int64(a.limit) }
 
 // Mapped is how many bytes of pages hold spans or were freed a moment ago and not yet given back: what the resident size should show.
 func (a *Arena) Mapped() int64 { return a.pages.mapped() + a.pages.metaBytes() }

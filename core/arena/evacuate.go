@@ -2,6 +2,39 @@
 
 package arena
 
+import "sync/atomic"
+
+// pageMarks has a bit for each page of a span that was marked. It is small enough to stay in the CPU's cache, and spares
+// Evacuating the span and its mutex for nearly all blocks. A bit is only a hint: the span may be gone.
+type pageMarks []atomic.Uint64
+
+func (m pageMarks) has(page uint64) bool {
+	return page/64 < uint64(len(m)) && m[page/64].Load()&(1<<(page%64)) != 0
+}
+
+// add reports false for a span that is newer than the marks.
+func (m pageMarks) add(sp *span) bool {
+	end := sp.first + uint64(sp.pages)
+	if end > uint64(len(m))*64 {
+		return false
+	}
+	for page := sp.first; page < end; page++ {
+		m[page/64].Or(1 << (page % 64))
+	}
+	return true
+}
+
+// beginMarks returns the marks of the running evacuation, or new ones.
+func (a *Arena) beginMarks() pageMarks {
+	a.pages.mu.Lock()
+	defer a.pages.mu.Unlock()
+	if a.marks.Load() == nil {
+		m := make(pageMarks, a.pages.top/64+1)
+		a.marks.Store(&m)
+	}
+	return *a.marks.Load()
+}
+
 // Waste is how many bytes of pages the movable classes could give back if their blocks were packed tightly.
 func (a *Arena) Waste() int64 {
 	var pages int64
@@ -57,6 +90,7 @@ func (a *Arena) evacuateClass(c, stripe, need int) (marked int) {
 	a.eachSpan(c, stripe, func(_ *classState, _ spanID, sp *span) {
 		count[min(int(sp.used), len(count)-1)]++ // one that trim could not cut has room for more
 	})
+	marks := a.beginMarks()
 	least := len(count) - 1 // a span with more live blocks stays, and so do need of those with as many
 	for ; least > 0 && count[least] <= need; least-- {
 		need -= count[least]
@@ -68,7 +102,7 @@ func (a *Arena) evacuateClass(c, stripe, need int) (marked int) {
 		case int(sp.used) == least && need > 0:
 			need--
 			return
-		case sp.used == 0 || sp.state != spanPartial && sp.state != spanFull:
+		case sp.used == 0 || sp.state != spanPartial && sp.state != spanFull || !marks.add(sp):
 			return
 		}
 		if sp.state == spanPartial {
@@ -97,6 +131,9 @@ func (a *Arena) eachSpan(c, stripe int, f func(cs *classState, id spanID, sp *sp
 
 // Evacuating tells whether the block should move. Its owner then allocates another, copies, and frees this one.
 func (a *Arena) Evacuating(r Ref) bool {
+	if m := a.marks.Load(); m == nil || !m.has(uint64(r)>>pageBits) {
+		return false
+	}
 	sp := a.pages.span(a.pages.spanOf(r))
 	if sp.class == classLarge {
 		return false
@@ -109,6 +146,7 @@ func (a *Arena) Evacuating(r Ref) bool {
 
 // Settle ends an evacuation: marked spans that still hold blocks give out blocks again.
 func (a *Arena) Settle() {
+	a.marks.Store(nil)
 	type marked struct{ class, stripe int }
 	var list []marked
 	a.eachMovable(func(cs *classState, c, stripe int) {

@@ -164,6 +164,7 @@ func (a *Arena) Load(r *ledger.Reader, each Each) error {
 		}
 		h.top += uint64(pages)
 		h.inUse += int64(pages)
+		h.active.Store(h.inUse)
 	}
 	if err := h.endRun(run); err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/bits"
 	"sync"
+	"sync/atomic"
 	"unsafe"
 )
 
@@ -20,6 +21,7 @@ const (
 	hoardPart = 32
 	tidyPages = 512 // given back in one call, some 100 µs
 	tidyCalls = 8   // under one hold of the mutex
+	shedCalls = 64  // likewise: one long block may have to be made up for by many short runs
 
 	decayCalls = 4 // calls of Decay that a free page outlives
 )
@@ -39,6 +41,10 @@ type pageHeap struct {
 	dirty  int64 // free pages that may be resident
 	lowest int64 // … the fewest of them since Decay last looked back
 	decays int   // calls of Decay since then
+
+	active  atomic.Int64 // inUse, for readers without mu
+	ceiling int64        // SetCeiling, in pages; 0: none
+	shedAt  spanID       // where shed continues in the span table
 
 	spans     []byte // span table, one range of its own
 	spanTop   uint32 // first index never used
@@ -116,6 +122,7 @@ func (h *pageHeap) obtain(n uint32, as span) spanID {
 func (h *pageHeap) grab(n uint32, as span) (id spanID, clean bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	held := h.inUse + h.dirty
 	if id = h.bestFit(n); id == 0 {
 		if id = h.extend(n); id == 0 {
 			return 0, false
@@ -142,8 +149,35 @@ func (h *pageHeap) grab(n uint32, as span) (id spanID, clean bool) {
 		*h.slot(p) = id
 	}
 	h.inUse += int64(sp.pages)
+	h.active.Store(h.inUse)
 	h.lowest = min(h.lowest, h.dirty)
+	if h.ceiling > 0 && h.inUse+h.dirty > max(held, h.ceiling) {
+		h.shed()
+	}
 	return id, clean
+}
+
+// SetCeiling bounds the free pages that stay resident: when the arena grows beyond so many bytes, it returns free pages that
+// were too short for the request, without waiting for Decay. It refuses nothing. 0: no ceiling.
+func (a *Arena) SetCeiling(bytes int64) {
+	a.pages.mu.Lock()
+	defer a.pages.mu.Unlock()
+	a.pages.ceiling = bytes >> pageBits
+}
+
+// shed returns free pages above the ceiling to the system, with bounded work. h.mu is held.
+func (h *pageHeap) shed() {
+	calls := 0
+	for range min(h.spanTop, collectBatch) {
+		if calls == shedCalls || h.dirty <= slackMin || h.inUse+h.dirty <= h.ceiling {
+			return
+		}
+		if sp := h.span(h.shedAt); sp.run && sp.dirty > 0 {
+			h.discard(sp, tidyPages)
+			calls++
+		}
+		h.shedAt = (h.shedAt + 1) % spanID(h.spanTop)
+	}
 }
 
 // bestFit finds the shortest free run of n pages or more; among the long ones the first that fits.
@@ -183,7 +217,10 @@ func (h *pageHeap) extend(n uint32) spanID {
 func (h *pageHeap) trim(id spanID, n uint32) {
 	sp := h.span(id)
 	rest, lo, hi := sp.pages-n, max(sp.lo, n)-n, max(sp.hi, n)-n
-	taken := min(sp.dirty, n)
+	taken := min(sp.dirty, min(sp.hi, n)-min(sp.lo, n)) // only what lies between lo and hi can be dirty
+	if taken == sp.dirty && taken > 0 && lo < hi {
+		taken-- // the last dirty page is in the rest, which would stay resident for good if it counted as clean
+	}
 	h.dirty -= int64(taken)
 	if rest == 0 {
 		return
@@ -207,6 +244,7 @@ func (h *pageHeap) giveBack(id spanID) {
 	defer h.mu.Unlock()
 	sp := h.span(id)
 	h.inUse -= int64(sp.pages)
+	h.active.Store(h.inUse)
 	h.dirty += int64(sp.pages)
 	sp.dirty, sp.lo, sp.hi = sp.pages, 0, sp.pages
 	if before := *h.slot(sp.first - 1); before != 0 && h.span(before).run {
