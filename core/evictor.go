@@ -25,8 +25,8 @@ type evictor struct {
 	options evict.Options
 	name    string
 
-	shrinking atomic.Bool // a lower limit is being reached
-	carrying  sync.Mutex  // one change of policy after the other; taken before shard mutexes
+	shrinks  atomic.Int64 // calls of Shrink that the running background eviction serves; 0: none runs
+	carrying sync.Mutex   // one change of policy after the other; taken before shard mutexes
 
 	resizing sync.Mutex   // Policy.Resize must not run beside itself; under a shard's mutex it is only tried
 	told     atomic.Int64 // the number of items it was told last
@@ -183,6 +183,7 @@ func (t *Tx) MakeRoom(need int) error {
 func (t *Tx) evictUntil(need int, limit int64) error {
 	for t.s.used()+int64(need) > limit {
 		if t.s.fixed()+int64(need) > limit {
+			t.Trim()       // the limit may have been lowered
 			return ErrFull // even if every item went
 		}
 		if err := t.evictOne(); err != nil && t.s.used()+int64(need) > limit { // else somebody else has made the room meanwhile
@@ -204,20 +205,40 @@ func (s *Store) SetMaxMemory(n int64) {
 	s.Shrink()
 }
 
+// Trim evicts what is above the limit, as far as the policy allows. Call it as MakeRoom.
+func (t *Tx) Trim() {
+	for !t.replays && t.s.excess(t.s.evictor.limit.Load()) && t.evictOne() == nil {
+	}
+}
+
+// excess tells that items have to go though nothing is written. Client buffers that exceed the limit by themselves are no
+// reason: emptying the store would not help, and they pass.
+func (s *Store) excess(limit int64) bool {
+	used := s.used()
+	if s.fixed() > limit {
+		used -= s.foreign.Load()
+	}
+	return limit > 0 && used > limit
+}
+
 // Shrink evicts in the background what is above the limit, for memory that no write has made room for: client buffers.
 func (s *Store) Shrink() {
 	e := &s.evictor
-	if n := e.limit.Load(); n > 0 && s.used() > n && s.sweeps() && e.shrinking.CompareAndSwap(false, true) {
+	if s.excess(e.limit.Load()) && s.sweeps() && e.shrinks.Add(1) == 1 {
 		s.start("eviction", s.shrink)
 	}
 }
 
 // shrink evicts a few items at a time until the store is below its limit, or nothing more may go.
 func (s *Store) shrink() {
-	defer s.evictor.shrinking.Store(false)
-	for s.shrinkSome() {
+	for {
+		calls := s.evictor.shrinks.Load()
+		more := s.shrinkSome()
 		if s.listener != nil {
 			s.listener.Quiet()
+		}
+		if !more && s.evictor.shrinks.CompareAndSwap(calls, 0) { // else the limit or the policy may have changed meanwhile
+			return
 		}
 		select {
 		case <-s.stop:
@@ -233,8 +254,7 @@ func (s *Store) shrinkSome() (more bool) {
 	t.Enter()
 	defer t.Leave()
 	for range few {
-		limit := s.evictor.limit.Load()
-		if limit == 0 || s.used() <= limit || s.fixed() > limit || !s.sweeps() || t.evictOne() != nil {
+		if !s.excess(s.evictor.limit.Load()) || !s.sweeps() || t.evictOne() != nil {
 			return false
 		}
 	}
@@ -246,6 +266,7 @@ func (s *Store) SetPolicy(name string) error {
 	e := &s.evictor
 	e.making.Lock()
 	defer e.making.Unlock()
+	defer s.Shrink() // the policy before may have left the store above its limit
 	return e.set(s, name)
 }
 

@@ -79,6 +79,8 @@ type client struct {
 	link     *replicaLink // sends the changes to a replica; nil for an ordinary client
 	monitor  bool         // is shown the commands
 	scripted bool         // an agent that acts for a script
+
+	overdrawn bool // the current write was admitted though no room could be made for it
 }
 
 // public is what other goroutines may read.

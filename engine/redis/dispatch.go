@@ -189,6 +189,9 @@ func (c *client) request() *command {
 	if c.e.alert.Load()&alertMonitor != 0 {
 		c.show(cmd, "", err != nil)
 	}
+	if c.overdrawn {
+		c.repay()
+	}
 	if c.flushed {
 		c.flushed = false
 		c.outside(c.e.data.SaveFlushed)

@@ -1,4 +1,4 @@
-// Room: what a write adds to the store is made room for before it is added, so that the memory limit holds at all times.
+// Room: what a write adds to the store is made room for before it is added, so that the memory limit holds; see overdraft for the exception.
 
 package redis
 
@@ -9,22 +9,41 @@ import (
 
 // makeRoom evicts what a write that is about to be run needs. Nothing may be locked.
 func (c *client) makeRoom(cmd *command) error {
-	limit := c.e.store.MaxMemory()
-	if limit <= 0 {
+	if !c.limited() {
 		return nil
 	}
 	need := c.estimate(cmd)
-	if int64(need) > limit && cmd.flags&denyoom != 0 {
-		return errOOM // before everything is evicted for something that can never fit
-	}
-	err := c.tx.MakeRoom(need)
+	fits := c.fit(int64(need))
 	if c.track != nil && !c.replyOff && !c.skip {
 		c.track.deliver() // what was evicted for the command comes before its reply
 	}
-	if err != nil && cmd.flags&denyoom != 0 {
+	if !fits && cmd.flags&denyoom != 0 {
 		return errOOM
 	}
 	return nil
+}
+
+// overdraft is the most that a write may add for which no room could be made. Redis admits any write that begins below
+// the limit, and evicts afterwards; without a bound one request could take all memory, or empty the cache.
+const overdraft = 1 << 20
+
+// fit evicts for a write of n bytes and reports whether it may run. Nothing may be locked.
+func (c *client) fit(n int64) bool {
+	fits := c.tx.MakeRoom(int(n)) == nil
+	c.overdrawn = !fits && n <= overdraft && c.e.store.Evicts() && c.tx.Fits(0)
+	return fits || c.overdrawn
+}
+
+// repay evicts after a write that was admitted without room. The client's invalidations follow the write's reply.
+func (c *client) repay() {
+	c.overdrawn = false
+	if !c.entered {
+		return
+	}
+	c.tx.Trim()
+	if c.track != nil && !c.replyOff && !c.skip {
+		c.track.deliver()
+	}
 }
 
 // estimate is about what a write adds to the store: its own bytes and an item's overhead.
@@ -75,6 +94,9 @@ func (c *client) room(n int64) error {
 		}
 		return errOOM
 	}
+	if c.overdrawn && n <= overdraft {
+		return nil
+	}
 	c.short = n
 	return errRoom
 }
@@ -84,7 +106,7 @@ func (c *client) withRoom(cmd *command) (err error) {
 	mark, before := len(c.w.Out), c.st.lookups()
 	defer c.st.restore(before)
 	for range mostTries {
-		if c.short > c.e.store.MaxMemory() || c.tx.MakeRoom(int(c.short)) != nil {
+		if !c.fit(c.short) {
 			break
 		}
 		if err = c.execute(cmd); err != errRoom {
