@@ -27,6 +27,9 @@ type tracking struct {
 	telling atomic.Bool
 
 	keys, items, bytes atomic.Int64
+
+	most  atomic.Int64 // LimitTracked
+	trims atomic.Int64 // calls of trimLater that the running background trim serves; 0: none runs
 }
 
 // tracked are the readers of a shard's keys, whatever the database, guarded by the shard's mutex. It lies in the arena: an entry is the key's
@@ -125,17 +128,18 @@ func (c *tracking) prune(list []byte) []byte {
 // announce tells the readers of a key, who are then forgotten: they are told once for what they have read.
 func (d *tracked) announce(s *Store, o *observers, by uint64, k Key) {
 	if e := d.Find(k.Hash, k.Name); e.Ok() {
+		s.tracking.keys.Add(-1)
 		d.forget(s, o, by, k.Name, &e)
 	}
 }
 
+// forget removes an entry that the caller has taken off the count of keys.
 func (d *tracked) forget(s *Store, o *observers, by uint64, name []byte, e *dict.Entry) {
 	c, list, before := &s.tracking, e.Value(), d.Bytes()
 	for i := range len(list) / readerBytes {
 		c.readers.Invalid(readerAt(list, i), by, name)
 	}
 	c.items.Add(-int64(len(list) / readerBytes))
-	c.keys.Add(-1)
 	o.n.Add(-1)
 	d.Remove(e)
 	c.bytes.Add(d.Bytes() - before)
@@ -144,9 +148,17 @@ func (d *tracked) forget(s *Store, o *observers, by uint64, name []byte, e *dict
 // TrimTracked forgets keys by chance, and tells their readers, where more than most are tracked. Nothing may be locked. One call does a
 // bounded part of the work, so that lowering the limit costs nobody a pause.
 func (t *Tx) TrimTracked(most int64) {
-	over := t.s.tracking.keys.Load() - most
+	if t.trimTracked(most) {
+		t.s.trimLater()
+	}
+}
+
+// trimTracked reports whether it has left some of the excess that it found.
+func (t *Tx) trimTracked(most int64) (more bool) {
+	c := &t.s.tracking
+	over := c.keys.Load() - most
 	if over <= 0 {
-		return
+		return false
 	}
 	budget := min(over, max(trimLeast, over/32))
 	for first, i := rand.IntN(len(t.s.shards)), 0; i < len(t.s.shards) && budget > 0; i++ {
@@ -156,12 +168,52 @@ func (t *Tx) TrimTracked(most int64) {
 			}
 			d := &sh.observers.tracked
 			for n := 0; n < trimShard && budget > 0 && d.made && d.Len() > 0; n++ {
+				if !c.claim(most) {
+					over, budget = 0, 0
+					return
+				}
 				e := d.Random()
 				d.forget(t.s, sh.observers, 0, e.Name(), &e)
-				budget--
+				over, budget = over-1, budget-1
 			}
 		})
 	}
+	return over > 0
+}
+
+// claim takes one key off the count if there are more than most, so that concurrent trims together forget no more than needed.
+func (c *tracking) claim(most int64) bool {
+	for n := c.keys.Load(); n > most; n = c.keys.Load() {
+		if c.keys.CompareAndSwap(n, n-1) {
+			return true
+		}
+	}
+	return false
+}
+
+// LimitTracked has the background forget the keys above most (0: no limit), now and whenever TrimTracked leaves some.
+func (s *Store) LimitTracked(most int64) {
+	s.tracking.most.Store(most)
+	s.trimLater()
+}
+
+func (s *Store) trimLater() {
+	c := &s.tracking
+	if most := c.most.Load(); most == 0 || c.keys.Load() <= most || c.trims.Add(1) > 1 {
+		return
+	}
+	s.start("tracking", func() {
+		for t, pace := s.NewTx(), s.Pace(); pace.Rest(); {
+			calls := c.trims.Load()
+			t.Enter()
+			most := c.most.Load()
+			more := most > 0 && t.trimTracked(most)
+			t.Leave()
+			if !more && c.trims.CompareAndSwap(calls, 0) {
+				return
+			}
+		}
+	})
 }
 
 const (

@@ -62,6 +62,8 @@ func (ts *trackers) init(e *Engine) {
 	ts.all, ts.most = xsync.NewMapOf[uint64, *tracker](), e.settings.Value("tracking-table-max-keys")
 	ts.casts.e, ts.casts.prefixes = e, map[string]*broadcast{}
 	e.store.SetReaders(ts)
+	e.store.LimitTracked(ts.most.Int())
+	e.settings.OnChange("tracking-table-max-keys", func(string) { e.store.LimitTracked(ts.most.Int()) })
 }
 
 // Invalid, Flushed, Changed and Alive are what the store calls.
