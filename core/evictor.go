@@ -14,7 +14,8 @@ import (
 
 // evictor holds the limit and the policy, and chooses victims.
 type evictor struct {
-	limit  atomic.Int64 // bytes, 0 none
+	limit  atomic.Int64 // bytes, 0 none; at most the store's Capacity
+	asked  atomic.Int64 // the limit as it was set
 	policy atomic.Pointer[policy]
 
 	choosers []chooser     // one for each processor, or loops would evict one after the other
@@ -62,12 +63,17 @@ func (e *evictor) init(s *Store, o Options) error {
 	for i := range e.choosers {
 		e.choosers[i].rand = rand.New(rand.NewPCG(o.Seed[0], o.Seed[1]+uint64(i)))
 	}
-	e.limit.Store(o.MaxMemory)
+	e.setLimit(s, o.MaxMemory)
 	name := o.Policy
 	if name == "" {
 		name = "noeviction"
 	}
 	return e.set(s, name)
+}
+
+func (e *evictor) setLimit(s *Store, n int64) {
+	e.asked.Store(n)
+	e.limit.Store(min(n, s.Capacity()))
 }
 
 // set makes the policy anew from its name and the options. e.making is held, or nobody else knows e yet.
@@ -197,7 +203,7 @@ func (t *Tx) evictUntil(need int, limit int64) error {
 // itself, at the next MakeRoom.
 func (s *Store) SetMaxMemory(n int64) {
 	e := &s.evictor
-	e.limit.Store(n)
+	e.setLimit(s, n)
 	e.resizing.Lock()
 	e.resize(s)
 	e.resizing.Unlock()
@@ -305,7 +311,7 @@ func (s *Store) setOptions(f func(*evict.Options)) {
 }
 
 // MaxMemory is the limit in bytes, 0 none. Policy is the name of the eviction policy, PolicyKind its family.
-func (s *Store) MaxMemory() int64       { return s.evictor.limit.Load() }
+func (s *Store) MaxMemory() int64       { return s.evictor.asked.Load() }
 func (s *Store) Policy() string         { return s.evictor.current().Name() }
 func (s *Store) PolicyKind() evict.Kind { return s.evictor.current().Kind() }
 

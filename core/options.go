@@ -26,7 +26,7 @@ type Options struct {
 	Now     func() int64 // Unix ms; nil: the system's clock
 	Seed    [2]uint64    // key of the hash; zero: random
 	dice    uint64       // … as it was given: only then do the policies draw lots that repeat, which all processors have to share
-	Reserve int64        // bytes of address space for data; 0: 1 TB, halved until the system grants it
+	Reserve int64        // bytes of address space for data; 0: 1 TB, or a share of what the process's resource limits allow
 
 	// File keeps the data in a file, which the next process goes on with if Keep ended this one; "": in memory only. Shards and Seed are
 	// then those that the file was made with. Identity names all else that the two must have in common: the engine, and its settings that

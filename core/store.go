@@ -106,7 +106,7 @@ func open(o Options) (*Store, error) {
 	if o.File != "" {
 		return openWarm(o)
 	}
-	mem, err := arena.New(o.Reserve)
+	mem, err := arena.New(o.reserve(0))
 	if err != nil {
 		return nil, fmt.Errorf("core: no memory for the store: %w", err)
 	}

@@ -33,6 +33,9 @@ var (
 	ErrMixed    = errors.New("its two files do not belong together")
 )
 
+// ErrNoAddresses refuses the start and leaves both files as they are: nothing is wrong with them.
+var ErrNoAddresses = errors.New("core: the memory file cannot be mapped; raise the limit on address space (ulimit -v) or remove the file")
+
 // Warm is how a store with a memory file began.
 type Warm struct {
 	Restored bool
@@ -61,6 +64,9 @@ func openWarm(o Options) (*Store, error) {
 	switch {
 	case err == nil:
 		m.warm.Restored, m.warm.Took = true, time.Since(began)
+	case errors.Is(err, ErrNoAddresses):
+		m.close()
+		return nil, err
 	case err != errNew:
 		m.warm.Why = err
 	}
@@ -130,7 +136,7 @@ func (m *memoryFile) fresh(o Options) (*Store, error) {
 	if err := m.f.Truncate(0); err != nil {
 		return nil, fmt.Errorf("core: the memory file cannot be emptied: %w", err)
 	}
-	mem, err := arena.NewIn(m.f, o.Reserve)
+	mem, err := arena.NewIn(m.f, o.reserve(0))
 	if err != nil {
 		return nil, fmt.Errorf("the store cannot be in %s: %w", m.name, err)
 	}
@@ -169,14 +175,14 @@ func (m *memoryFile) restore(o Options) (*Store, error) {
 	if ours, err := arena.OurFile(m.f); err != nil || !ours || info.Size() == 0 {
 		return nil, ErrMixed
 	}
-	return m.load(r, o)
+	return m.load(r, o, info.Size())
 }
 
 // errNew is why a store in a new file is empty.
 var errNew = errors.New("there was no memory file")
 
-// load is restore with a ledger that is whole.
-func (m *memoryFile) load(r *ledger.Reader, o Options) (*Store, error) {
+// load is restore with a ledger that is whole; size is the length of the memory file.
+func (m *memoryFile) load(r *ledger.Reader, o Options, size int64) (*Store, error) {
 	r.Section(keptName)
 	if format := r.Uint(math.MaxUint64); r.Err() != nil || format < oldestKept || format > keptFormat {
 		return nil, errors.Join(ErrFormat, r.Err())
@@ -197,9 +203,13 @@ func (m *memoryFile) load(r *ledger.Reader, o Options) (*Store, error) {
 	if err := o.complete(); err != nil || shards == 0 || seed == [2]uint64{} {
 		return nil, ledger.ErrWords
 	}
-	mem, err := arena.NewIn(m.f, o.Reserve)
+	mem, err := arena.NewIn(m.f, o.reserve(size))
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w: %w", ErrNoAddresses, err)
+	}
+	if reserved := mem.Size(); reserved < size {
+		mem.Close()
+		return nil, fmt.Errorf("%w: it has %d bytes, and %d can be mapped", ErrNoAddresses, size, reserved)
 	}
 	if !bytes.Equal(mem.Mark()[:markLen], mark) {
 		mem.Close()

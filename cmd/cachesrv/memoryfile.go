@@ -22,8 +22,9 @@ func identity(s *config.Settings) string {
 	return id
 }
 
-// reportStart says what was found in the memory file.
+// reportStart says how much memory the store can have, and what was found in the memory file.
 func reportStart(s *config.Settings, store *core.Store, log hclog.Logger) {
+	fitRlimits(s, store, log)
 	file := s.Get("memory-file")
 	if file == "" {
 		return

@@ -70,7 +70,10 @@ func open(size int64, file *backing, reserve func(n int) ([]byte, error)) (*Aren
 	if size <= 0 || size > 1<<RefBits {
 		size = 1 << RefBits
 	}
-	for ; ; size /= 2 {
+	for asked := size; ; size /= 2 {
+		if size < asked && size >= 128<<20 && !grants(reserve, size+size/2) {
+			continue // a limit is near, and the Go heap needs its part
+		}
 		m, err := reserve(int(size))
 		if err == nil {
 			a := &Arena{mapping: m, base: unsafe.Pointer(unsafe.SliceData(m)), limit: uint64(len(m)), file: file}
@@ -89,6 +92,14 @@ func open(size int64, file *backing, reserve func(n int) ([]byte, error)) (*Aren
 			return nil, fmt.Errorf("arena: reserving %d bytes of address space: %w", size, err)
 		}
 	}
+}
+
+func grants(reserve func(n int) ([]byte, error), size int64) bool {
+	m, err := reserve(int(size))
+	if err == nil {
+		release(m)
+	}
+	return err == nil
 }
 
 // Close gives everything back. No Ref is valid afterwards.
