@@ -99,6 +99,9 @@ func (g *group) add(r Record, words [][]byte) {
 		g.words = append(g.words, g.chunk[from:len(g.chunk):len(g.chunk)])
 	}
 	r.Words = g.words[at:len(g.words):len(g.words)]
+	if n := len(g.records); n == cap(g.records) && n > keepGroup { // append would leave four times the final size as garbage
+		g.records = append(make([]Record, 0, n+max(min(3*n, 1<<20), n/4)), g.records...)
+	}
 	g.records = append(g.records, r)
 }
 

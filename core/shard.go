@@ -121,7 +121,10 @@ func (ks *keyspace) changing(bucket int) {
 }
 
 // remove takes the item that p stands on out of the keyspace and frees it. p is used up.
-func (s *Store) remove(ks *keyspace, p *table.Probe, it Item) {
+func (s *Store) remove(ks *keyspace, p *table.Probe, it Item) { s.removeWith(ks, p, it, s.disown) }
+
+// removeWith is remove with another way to free what the item owns.
+func (s *Store) removeWith(ks *keyspace, p *table.Probe, it Item, disown func(Item)) {
 	ks.changing(p.Index())
 	marked, timed := p.Marked(), it.Timed()
 	before := ks.tab.Bytes()
@@ -129,7 +132,7 @@ func (s *Store) remove(ks *keyspace, p *table.Probe, it Item) {
 	s.tableChanged(ks, before)
 	ks.count.items.Add(-1)
 	ks.leaves(it)
-	s.disown(it)
+	disown(it)
 	s.mem.Free(it.ref, len(it.b))
 	if marked {
 		ks.count.expiring.Add(-1)
@@ -180,7 +183,11 @@ func (s *Store) gone(ks *keyspace, db int, p *table.Probe, it Item, why RemoveRe
 			s.lost(l)
 		}
 	}
-	s.remove(ks, p, it)
+	if why == Expired {
+		s.removeWith(ks, p, it, s.disownExpired)
+	} else {
+		s.remove(ks, p, it)
+	}
 }
 
 // freeAll gives the memory of a keyspace back that nobody else knows any more. pause is called after every piece of some 10 µs; it

@@ -2,7 +2,10 @@
 
 package core
 
-import "time"
+import (
+	"bytes"
+	"time"
+)
 
 // Work is a kind of it.
 type Work uint8
@@ -27,6 +30,35 @@ func (s *Store) swept(began time.Time) {
 	took := int64(time.Since(began))
 	s.counts.sweeping.Add(took)
 	s.sweeper.worked.Add(took)
+}
+
+// disownExpired is disown for an item that has expired. Freeing a large value is most of the work of its expiry, so it is
+// reported as Sweeping, though it runs in the background.
+func (s *Store) disownExpired(it Item) {
+	if it.Owned() <= freeAtOnce {
+		s.disown(it)
+		return
+	}
+	s.sizes.dying.Add(it.Owned())
+	s.freer.pending.Add(1)
+	s.freeLater(&expiredBody{body: openBody(s.mem, it.Type(), bytes.Clone(it.Value())), s: s})
+}
+
+// expiredBody measures the time spent on freeing a body, without the pauses in between.
+type expiredBody struct {
+	body
+	s    *Store
+	took time.Duration
+}
+
+func (b *expiredBody) FreeStep(budget int) (done bool) {
+	began := time.Now()
+	done = b.body.FreeStep(budget)
+	b.took += time.Since(began)
+	if f := b.s.onWork.Load(); done && f != nil {
+		(*f)(Sweeping, b.took)
+	}
+	return done
 }
 
 // sweepCycle is how much work of sweeping is told of as one piece, if there is so much in a row: what Redis allows its expire cycle.

@@ -96,7 +96,7 @@ func cmdMEMORYSTATS(c *client) error {
 	number("startup.allocated", m.Startup)
 	number("replication.backlog", int64(r.stream().kept))
 	number("clients.slaves", r.toReplicas())
-	number("clients.normal", m.Foreign)
+	number("clients.normal", r.clientBytes())
 	number("cluster.links", 0)
 	number("aof.buffer", 0)
 	number("lua.caches", r.scripts().evalTexts)
@@ -148,8 +148,8 @@ func cmdMEMORYDOCTOR(c *client) error {
 	if part64(resident, m.Used) > 1.4 && resident-m.Used > 2*little {
 		found = append(found, fmt.Sprintf("Resident size: %s, of which %s are data and its overhead.", human(resident), human(m.Used)))
 	}
-	if m.Foreign > m.Used/4 {
-		found = append(found, fmt.Sprintf("Clients: their buffers take %s. See CLIENT LIST for those with much unread, and the setting maxmemory-clients.", human(m.Foreign)))
+	if clients := m.Foreign - c.e.scripts.figures().texts(); clients > m.Used/4 {
+		found = append(found, fmt.Sprintf("Clients: their buffers take %s. See CLIENT LIST for those with much unread, and the setting maxmemory-clients.", human(clients)))
 	}
 	if len(found) == 0 {
 		c.verbatim("Nothing is conspicuous about the use of memory.")

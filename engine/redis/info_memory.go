@@ -56,7 +56,7 @@ var memoryRows = []infoRow{
 	stat.Gauge("mem_replication_backlog", "Bytes of the latest changes that are held for replicas.", "mem_replication_backlog_bytes", func(r *reading) any { return r.stream().kept }),
 	stat.Gauge("mem_total_replication_buffers", "The same, with what is on its way to replicas.", "mem_total_replication_buffers_bytes", func(r *reading) any { return int64(r.stream().kept) + r.toReplicas() }),
 	stat.Gauge("mem_clients_slaves", "Bytes on their way to replicas.", "mem_clients_slaves_bytes", func(r *reading) any { return r.toReplicas() }),
-	stat.Gauge("mem_clients_normal", "Bytes of the connections' buffers.", "", func(r *reading) any { return r.e.store.Foreign() }),
+	stat.Gauge("mem_clients_normal", "Bytes of the connections' buffers.", "", func(r *reading) any { return r.clientBytes() }),
 	stat.Text("mem_cluster_links", zero),
 	stat.Text("mem_aof_buffer", zero),
 	stat.Text("mem_allocator", func(*reading) any { return "cachesrv-arena" }),
@@ -75,6 +75,9 @@ type scriptFigures struct {
 
 func (f scriptFigures) vm() int64    { return f.evalVM + f.functionVM }
 func (f scriptFigures) texts() int64 { return f.evalTexts + f.functionTexts }
+
+// clientBytes is the memory outside the store that is not cached scripts and functions.
+func (r *reading) clientBytes() int64 { return max(r.memory().Foreign-r.scripts().texts(), 0) }
 
 // goHeld is the memory that Go's runtime holds.
 func (r *reading) goHeld() int64 { return int64(r.heap().Sys - r.heap().HeapReleased) }

@@ -47,6 +47,7 @@ func (c *client) storeValue(d *rdb.Decoder, expireAt int64, payload int) error {
 			return err
 		}
 	}
+	c.overwriting(c.db, k)
 	c.tx.Delete(c.db, k)
 	err := types[typeOf(d.Type())].build(c, d, value.At(c.tx, c.e.limits, c.db, k, core.Item{}))
 	if err == nil && expireAt != 0 && !c.tx.SetExpire(c.db, k, expireAt) && c.tx.Find(c.db, k).Ok() {
