@@ -17,7 +17,7 @@ const (
 	// budgetStep is how far a limit is extended at a time. Free memory changes while a script runs, not least by its writes.
 	budgetStep = 64 << 20
 	// budgetFloor is what any script gets without a check for free memory.
-	budgetFloor = 32 << 20
+	budgetFloor = 8 << 20
 	// mostReserve bounds the tenth of the machine's memory that scripts leave alone.
 	mostReserve = 256 << 20
 	// unknownSpare stands in for the free memory on systems that do not report it.

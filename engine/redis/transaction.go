@@ -212,7 +212,7 @@ func (t *transaction) makeRoom(c *client) error {
 		}
 	}
 	c.args = outer
-	if need > 0 && c.tx.MakeRoom(need) != nil && denied {
+	if need > 0 && !c.fit(int64(need)) && denied {
 		return errOOM
 	}
 	return nil

@@ -133,6 +133,9 @@ func (t *Thread) RawSet(tab *Table, key, value Value) {
 	if len(tab.nodes) >= 1<<12 && tab.free == 0 {
 		t.Room(len(tab.nodes) * 80) // it may be about to double
 	}
+	if len(tab.arr) >= 1<<12 && tab.free == 0 && key.o == &numberObject && key.n > float64(len(tab.arr)) && tab.find(key) == nil {
+		t.Room(len(tab.arr) * 32) // likewise its array
+	}
 	tab.Set(key, value)
 }
 
@@ -216,7 +219,7 @@ func (t *Thread) concat(first, last int) Value {
 		}
 		b := t.shared.scratch[:0]
 		if s, ok := right.Text(); ok && size+len(s) > 1<<12 {
-			t.Room(size + len(s))
+			t.Room(2 * (size + len(s))) // the buffer, and the string that is copied from it
 			b = make([]byte, 0, size+len(s))
 		}
 		for j := from; j <= i; j++ {

@@ -63,6 +63,7 @@ type quota struct {
 	looked time.Duration // after began
 	base   int64         // bytes of the heap at the first look
 	owed   int64         // announced since the last look
+	slack  int64         // up to here the heap may hold garbage above the limit before the next collection
 	late   bool          // Slow has been notified
 	why    int           // set once: the script must end
 	denied error         // with stopMemory: the budget's reason, if there is a budget
@@ -73,7 +74,7 @@ type quota struct {
 func (q *quota) start(c *Call) {
 	q.limits, q.host, q.began = c.Limits, c.Host, c.Began
 	q.steps, q.ran, q.looked, q.base, q.owed, q.why = 0, 0, 0, 0, 0, 0
-	q.denied, q.late = nil, false
+	q.denied, q.late, q.slack = nil, false, 0
 	if c.Host == nil {
 		q.began = q.now()
 	}
@@ -141,7 +142,7 @@ func (q *quota) look(more int64) {
 	if q.base == 0 {
 		q.base = now
 	}
-	if q.fits(now-q.base, more) {
+	if now-q.base+more <= q.slack || q.fits(now-q.base, more) {
 		return
 	}
 	debug.FreeOSMemory() // and not just a collection: a budget may go by the resident size
@@ -150,7 +151,7 @@ func (q *quota) look(more int64) {
 	}
 	if held := now - q.base; q.fits(held, more) {
 		// Without room for garbage, a script just below its limit would force a collection at every check.
-		q.limits.Memory = max(q.limits.Memory, held+held/8)
+		q.slack = held + held/8
 	} else {
 		q.why = stopMemory
 	}
