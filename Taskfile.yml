@@ -98,6 +98,22 @@ tasks:
     deps: [build]
     cmds: ['CACHESRV_BIN={{.BIN}} go test -tags=terraform -count=1 -v -timeout 30m -run Terraform ./e2e/service']
 
+  campaign:terraform:
+    desc: Terraform with Amazon's provider against the service, for some minutes; installs both from conda-forge into TERRAFORM_DIR (1.3 GB)
+    deps: [build]
+    vars: {TERRAFORM_DIR: '{{.TERRAFORM_DIR | default "/opt/terraform"}}'}
+    cmds:
+      - e2e/install-terraform.sh {{.TERRAFORM_DIR}}
+      - PATH={{.TERRAFORM_DIR}}/bin:$PATH TF_CLI_CONFIG_FILE={{.TERRAFORM_DIR}}/terraformrc CACHESRV_BIN={{.BIN}} go test -tags=terraform -count=1 -v -timeout 30m -run Terraform ./e2e/service
+
+  campaign:simulation:
+    desc: 20,000 schedules of faults against groups and clusters in virtual time, in one process for each CPU; about 75 CPU-minutes (CACHESRV_SEED begins elsewhere)
+    cmds:
+      - CGO_ENABLED=0 go test -c -o bin/simulation.test ./e2e/internal/simulation
+      - >-
+        seq "${CACHESRV_SEED:-1}" 500 $((${CACHESRV_SEED:-1} + 19999)) |
+        xargs -P "$(nproc)" -I % env CACHESRV_SEED=% CACHESRV_SCHEDULES=500 bin/simulation.test -test.v
+
   campaign:powercut:
     desc: A hundred thousand power cuts of the append-only file, a thousand restarts of the whole engine, every change of the disk failing once (CACHESRV_SEED begins elsewhere)
     cmds:
@@ -124,7 +140,7 @@ tasks:
     cmds: ["CACHESRV_KILLS=60 CACHESRV_BIN={{.BIN}} go test -count=1 -v -timeout 30m -run TestF5 ./e2e/cluster"]
 
   campaign:failover:
-    desc: Two hundred histories of clients through faults of every kind, checked, and a hundred killed primaries, some with the member that leads the decisions, and how long there was none (part of it needs root; CACHESRV_HISTORY=30 has a history last half a minute)
+    desc: Two hundred histories of clients through faults of every kind, checked, and a hundred killed primaries, some with the Raft leader, and how long there was none (part of it needs root; CACHESRV_HISTORY=30 has a history last half a minute)
     deps: [build]
     cmds: ["CACHESRV_SEED=${CACHESRV_SEED:-random} CACHESRV_HISTORIES=200 CACHESRV_FAILOVERS=100 CACHESRV_BIN={{.BIN}} go test -count=1 -v -timeout 90m -run 'TestHistories|TestKilledPrimaries' ./e2e/group"]
 
