@@ -228,7 +228,7 @@ func (s *Service) modifyCacheCluster(_ context.Context, in *api.ModifyCacheClust
 	}
 	r := revision{nodeType: in.CacheNodeType, version: in.EngineVersion, parameters: in.CacheParameterGroupName, retention: in.SnapshotRetentionLimit, snapshotWindow: in.SnapshotWindow,
 		maintenanceWindow: in.PreferredMaintenanceWindow, minorUpgrades: in.AutoMinorVersionUpgrade, topic: in.NotificationTopicArn, topicStatus: in.NotificationTopicStatus, securityGroups: in.SecurityGroupIds}
-	used := s.usedBy(false, in.CacheClusterId)
+	used := s.measure(false, in.CacheClusterId)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c, err := s.change(false, strings.ToLower(in.CacheClusterId), func(c *cache) error {

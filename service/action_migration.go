@@ -15,30 +15,34 @@ import (
 	"github.com/cachesrv/cachesrv/service/api"
 )
 
-// sourceOf checks where the data is to come from: a server that answers, and wants no password.
-func sourceOf(list []api.CustomerNodeEndpoint) (source, error) {
+// sourceOf checks where the data is to come from: a server that answers, and wants no password. bytes is the size of its data.
+func sourceOf(list []api.CustomerNodeEndpoint) (from source, bytes int64, err error) {
 	if len(list) != 1 {
-		return source{}, api.InvalidParameterValueException.New("Name one endpoint, that of the primary")
+		return source{}, 0, api.InvalidParameterValueException.New("Name one endpoint, that of the primary")
 	}
-	from := source{list[0].Address, value(list[0].Port, 6379)}
+	from = source{list[0].Address, value(list[0].Port, 6379)}
 	at := net.JoinHostPort(from.Host, strconv.Itoa(from.Port))
 	conn, err := net.DialTimeout("tcp", at, 5*time.Second)
 	if err != nil {
-		return source{}, api.InvalidParameterValueException.New("Nobody answers at %s: %v", at, err)
+		return source{}, 0, api.InvalidParameterValueException.New("Nobody answers at %s: %v", at, err)
 	}
 	defer conn.Close()
 	l := &link{conn, bufio.NewReader(conn)}
 	text, err := l.do(5*time.Second, "INFO", "replication")
 	if err != nil {
-		return source{}, api.InvalidParameterValueException.New("%s is no redis that data can be taken from without a password: %v", at, err)
+		return source{}, 0, api.InvalidParameterValueException.New("%s is no redis that data can be taken from without a password: %v", at, err)
 	}
 	if readInfo(text).replica {
-		return source{}, api.InvalidParameterValueException.New("%s is a replica: name its primary", at)
+		return source{}, 0, api.InvalidParameterValueException.New("%s is a replica: name its primary", at)
 	}
-	return from, nil
+	u, err := l.usage(false)
+	if err != nil {
+		return source{}, 0, api.InvalidParameterValueException.New("%s does not report how much memory its data takes: %v", at, err)
+	}
+	return from, u.dataset, nil
 }
 
-// sourceFor is sourceOf for a group that there is.
+// sourceFor is sourceOf for a group that exists and has room for the data.
 func (s *Service) sourceFor(group string, list []api.CustomerNodeEndpoint) (source, error) {
 	s.mu.Lock()
 	c := s.groups.rows[strings.ToLower(group)]
@@ -46,7 +50,13 @@ func (s *Service) sourceFor(group string, list []api.CustomerNodeEndpoint) (sour
 	if c == nil {
 		return source{}, groupNotFound(group)
 	}
-	return sourceOf(list)
+	from, bytes, err := sourceOf(list)
+	if err != nil {
+		return source{}, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return from, s.checkMigration(c, bytes)
 }
 
 func (s *Service) testMigration(_ context.Context, in *api.TestMigrationInput) (*api.TestMigrationOutput, error) {
@@ -91,6 +101,8 @@ func (s *Service) startMigration(_ context.Context, in *api.StartMigrationInput)
 }
 
 func (s *Service) completeMigration(_ context.Context, in *api.CompleteMigrationInput) (*api.CompleteMigrationOutput, error) {
+	used := s.measure(true, in.ReplicationGroupId) // a replica ignores maxmemory, and the source may have grown
+	var overflow error
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c, err := s.changeGroup(in.ReplicationGroupId, func(c *cache) error {
@@ -100,6 +112,9 @@ func (s *Service) completeMigration(_ context.Context, in *api.CompleteMigration
 		if c.Status != statusAvailable && !in.Force { // not all of it is here
 			return busyGroup(c)
 		}
+		if overflow = s.checkMigration(c, used[c.Shards[0].ID].used); overflow != nil && !in.Force {
+			return overflow
+		}
 		c.Migration, c.Status = nil, statusModifying
 		return nil
 	})
@@ -107,5 +122,8 @@ func (s *Service) completeMigration(_ context.Context, in *api.CompleteMigration
 		return nil, err
 	}
 	s.tell(c, "Migration completed")
+	if overflow != nil {
+		s.tell(c, "The migrated data exceeds the memory of %s: keys will be evicted, or writes refused", c.NodeType)
+	}
 	return &api.CompleteMigrationOutput{ReplicationGroup: s.groupOf(c)}, nil
 }

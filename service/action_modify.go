@@ -30,7 +30,7 @@ func (s *Service) modifyReplicationGroup(_ context.Context, in *api.ModifyReplic
 	}
 	r := revision{nodeType: in.CacheNodeType, version: in.EngineVersion, parameters: in.CacheParameterGroupName, retention: in.SnapshotRetentionLimit, snapshotWindow: in.SnapshotWindow,
 		maintenanceWindow: in.PreferredMaintenanceWindow, minorUpgrades: in.AutoMinorVersionUpgrade, topic: in.NotificationTopicArn, topicStatus: in.NotificationTopicStatus, securityGroups: in.SecurityGroupIds}
-	used := s.usedBy(true, in.ReplicationGroupId)
+	used := s.measure(true, in.ReplicationGroupId)
 	if in.ClusterMode == modeEnabled {
 		if err := s.onlyFirstDatabase(in.ReplicationGroupId); err != nil {
 			return nil, err
@@ -54,7 +54,7 @@ func (s *Service) modifyReplicationGroup(_ context.Context, in *api.ModifyReplic
 }
 
 // reviseGroup does to the record of a group what ModifyReplicationGroup asks for. s.mu is held.
-func (s *Service) reviseGroup(c *cache, in *api.ModifyReplicationGroupInput, r *revision, used int64) error {
+func (s *Service) reviseGroup(c *cache, in *api.ModifyReplicationGroupInput, r *revision, used map[string]usage) error {
 	if reflect.DeepEqual(*in, api.ModifyReplicationGroupInput{ReplicationGroupId: in.ReplicationGroupId, ApplyImmediately: in.ApplyImmediately}) {
 		return nothingToModify()
 	}
@@ -169,6 +169,7 @@ func (s *Service) choose(c *cache, id string) error {
 		return api.InvalidParameterValueException.New("%s is no node of %s", id, c.ID)
 	case id == sh.Primary:
 		return nil
+	case n.Copy != "" && s.silent(sh.node(sh.Primary).Host): // the caller accepts the loss of what it lacks
 	case !n.Synced && !c.Cluster: // whose nodes decide when it can be
 		return api.InvalidParameterCombinationException.New("%s does not have all data yet", id)
 	}
@@ -194,8 +195,8 @@ func consistent(c *cache) error {
 	return nil
 }
 
-// revise changes the record of a cache; used are the bytes that its fullest node holds. s.mu is held.
-func (s *Service) revise(c *cache, r *revision, used int64) error {
+// revise changes the record of a cache; used is what its shards hold. s.mu is held.
+func (s *Service) revise(c *cache, r *revision, used map[string]usage) error {
 	c.Status = statusModifying // until its servers know
 	v, err := versionOf(c.Engine, cmp.Or(r.version, c.Version))
 	if err != nil {
@@ -226,10 +227,10 @@ func (s *Service) revise(c *cache, r *revision, used int64) error {
 		if err := s.room((memory - c.Memory) * int64(c.nodes())); err != nil {
 			return err
 		}
-		if memory < c.Memory && used > memory/100*75 && !c.memcached() {
-			return api.InvalidParameterCombinationException.New("%s holds %s, which do not fit into %s", c.ID, gib(used), r.nodeType)
-		}
 		c.NodeType, c.Memory = r.nodeType, memory
+	}
+	if err := s.checkSmallerNodes(c, used); err != nil {
+		return err
 	}
 	if err := c.schedule(r.retention, r.snapshotWindow, r.maintenanceWindow); err != nil {
 		return err

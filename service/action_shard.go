@@ -15,6 +15,7 @@ func (s *Service) modifyReplicationGroupShardConfiguration(_ context.Context, in
 	if err := atOnce(in.ApplyImmediately); err != nil {
 		return nil, err
 	}
+	used := s.measure(true, in.ReplicationGroupId)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c, err := s.changeGroup(in.ReplicationGroupId, func(c *cache) error {
@@ -32,7 +33,9 @@ func (s *Service) modifyReplicationGroupShardConfiguration(_ context.Context, in
 		c.Status, c.Unbalanced = statusModifying, true
 		var err error
 		if in.NodeGroupCount < now {
-			err = c.dismissShards(in)
+			if err = c.dismissShards(in); err == nil {
+				err = s.checkScaleIn(c, used)
+			}
 		} else {
 			err = s.moreShards(c, in.NodeGroupCount-now, in.ReshardingConfiguration)
 		}

@@ -7,6 +7,7 @@ package service
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"net"
 	"net/netip"
 	"strconv"
@@ -17,6 +18,8 @@ import (
 type pool struct {
 	all  netip.Prefix
 	last netip.Addr // the one given last: others come first before an old one is used again
+
+	offered map[string]bool // given out by take, and not on record yet
 }
 
 func newPool(text string) (pool, error) {
@@ -24,41 +27,62 @@ func newPool(text string) (pool, error) {
 	if err != nil || all.Bits() > all.Addr().BitLen()-4 {
 		return pool{}, fmt.Errorf("%q is no range of addresses; want one as 127.10.0.0/16, with 16 addresses or more", text)
 	}
-	return pool{all: all.Masked(), last: all.Masked().Addr()}, nil
+	return pool{all: all.Masked(), last: all.Masked().Addr(), offered: map[string]bool{}}, nil
 }
 
 var errNoAddress = errors.New("none is free")
 
-// take gives n addresses at which nobody listens on the port. s.mu is held.
+// take gives n addresses at which nobody listens on the port. Those that other caches have released come last. s.mu is held.
 func (s *Service) take(n, port int) (list []string, err error) {
-	used := map[string]bool{}
-	for _, c := range s.caches() {
-		for _, address := range c.addresses() {
-			used[address] = true
+	used, reserved := s.addressesInUse(), map[string]bool{}
+	for _, r := range s.released.rows {
+		for address := range r.Roles {
+			reserved[address] = true
 		}
 	}
-	at, turned := s.pool.last, false
-	for len(list) < n {
-		if at = at.Next(); !s.pool.all.Contains(at) || !s.pool.all.Contains(at.Next()) { // the last one is that of all
-			if turned {
-				return nil, fmt.Errorf("of the addresses in %s, %w", s.pool.all, errNoAddress)
+	for _, reuse := range []bool{false, true} {
+		for at := range s.pool.round() {
+			if len(list) == n {
+				break
 			}
-			at, turned = s.pool.all.Addr(), true
-			continue
-		}
-		if used[at.String()] {
-			continue
-		}
-		l, err := net.Listen("tcp", net.JoinHostPort(at.String(), strconv.Itoa(port)))
-		if err != nil {
-			if !errors.Is(err, syscall.EADDRINUSE) { // the others will not do either
+			address := at.String()
+			if used[address] || s.pool.offered[address] || reserved[address] != reuse {
+				continue
+			}
+			l, err := net.Listen("tcp", net.JoinHostPort(address, strconv.Itoa(port)))
+			if errors.Is(err, syscall.EADDRINUSE) {
+				continue
+			}
+			if err != nil { // the others will not do either
 				return nil, fmt.Errorf("cannot listen at %s port %d: %w", at, port, errors.Unwrap(err))
 			}
-			continue
+			l.Close()
+			list, s.pool.last, s.pool.offered[address] = append(list, address), at, true
 		}
-		l.Close()
-		list = append(list, at.String())
 	}
-	s.pool.last = at
+	if len(list) < n {
+		for _, address := range list {
+			delete(s.pool.offered, address)
+		}
+		return nil, fmt.Errorf("of the addresses in %s, %w", s.pool.all, errNoAddress)
+	}
 	return list, nil
+}
+
+// round yields each address once, beginning after the one given last. The first and the last of the range are those of
+// the network and of broadcasts.
+func (p *pool) round() iter.Seq[netip.Addr] {
+	return func(yield func(netip.Addr) bool) {
+		last := p.last
+		for at := last.Next(); p.all.Contains(at.Next()); at = at.Next() {
+			if !yield(at) {
+				return
+			}
+		}
+		for at := p.all.Addr().Next(); at.Compare(last) <= 0; at = at.Next() {
+			if !yield(at) {
+				return
+			}
+		}
+	}
 }

@@ -104,7 +104,7 @@ func (a *agent) obey(ctx context.Context, o *order, out *outcome) error {
 		return err
 	}
 	switch o.Do {
-	case "await", "stop", "reload":
+	case "await", "stop", "shutdown", "reload":
 		return a.obeyFor(ctx, o, out)
 	}
 	return a.obeyAt(o, out)
@@ -183,6 +183,8 @@ func (a *agent) obeyFor(ctx context.Context, o *order, out *outcome) error {
 		} else {
 			p.Stop(min(o.Patience, time.Minute))
 		}
+	case "shutdown":
+		p.Shutdown()
 	case "reload":
 		p.Reload()
 	}

@@ -59,13 +59,14 @@ type cache struct {
 
 	Configuration string `json:",omitempty"` // the address that leads to any node: of memcached, and of cluster mode
 
-	Cluster    bool     `json:",omitempty"` // cluster mode
-	Compatible bool     `json:",omitempty"` // clients in cluster mode see it as a cluster of one shard
-	Unbalanced bool     `json:",omitempty"` // the slots are to be shared anew
-	Misplaced  int      `json:",omitempty"` // how many of them had to move at first
-	Formed     bool     `json:",omitempty"` // the nodes have become a cluster
-	Enabling   bool     `json:",omitempty"` // its nodes go over to cluster mode, one after the other
-	Former     []former `json:",omitempty"` // addresses of nodes that have left
+	Cluster     bool     `json:",omitempty"` // cluster mode
+	Compatible  bool     `json:",omitempty"` // clients in cluster mode see it as a cluster of one shard
+	Unbalanced  bool     `json:",omitempty"` // the slots are to be shared anew
+	Misplaced   int      `json:",omitempty"` // how many of them had to move at first
+	RollingBack bool     `json:",omitempty"` // they are shared anew because a scale-in has failed
+	Formed      bool     `json:",omitempty"` // the nodes have become a cluster
+	Enabling    bool     `json:",omitempty"` // its nodes go over to cluster mode, one after the other
+	Former      []former `json:",omitempty"` // addresses of nodes that have left
 
 	AutomaticFailover bool `json:",omitempty"`
 	Leased            bool `json:",omitempty"` // its primaries take writes only while their hosts have a part in the service
@@ -109,8 +110,11 @@ type cache struct {
 	FinalSnapshot string   `json:",omitempty"` // to be made before it is deleted
 	Tested        string   `json:",omitempty"` // the node whose failure was asked for by TestFailover
 	Migration     *source  `json:",omitempty"` // the server elsewhere that the data comes from all the time
+	Migrated      bool     `json:",omitempty"` // it was in sync before the modification in progress began
 	Wish          *wish    `json:",omitempty"` // the node that is to be the primary
 	Changes       []string `json:",omitempty"` // which callers are told of when they are done
+	Added         []string `json:",omitempty"` // nodes that the modification in progress has added
+	Rejected      bool     `json:",omitempty"` // the data that it was to begin with does not fit: it has no servers
 }
 
 // wish is a change of the primary's role that was asked for.
@@ -144,9 +148,11 @@ type node struct {
 	Joined  bool `json:",omitempty"` // in cluster mode: it is part of the cluster
 	Leaving bool `json:",omitempty"` // in cluster mode: it is to leave that, and to end
 	Synced  bool `json:",omitempty"` // it has had all data of the primary
-	Over    bool `json:",omitempty"` // while the group goes over to cluster mode: it has
-	Behind  bool `json:",omitempty"` // a parameter has changed that its server follows only from its next start on
-	Extra   bool `json:",omitempty"` // it is there only meanwhile
+	// Copy says how old the data of a replica is that was in sync and no longer is; "": it has none. See election.go.
+	Copy   string `json:",omitempty"`
+	Over   bool   `json:",omitempty"` // while the group goes over to cluster mode: it has
+	Behind bool   `json:",omitempty"` // a parameter has changed that its server follows only from its next start on
+	Extra  bool   `json:",omitempty"` // it is there only meanwhile
 }
 
 // alike is the record of a new cache with all that this one was made with, and nothing of what is being done to it.
@@ -156,6 +162,7 @@ func (c *cache) alike(id string) *cache {
 	n.Fresh, n.From, n.Files, n.Moment, n.Strings, n.Rewrite, n.Data, n.DataOn, n.Migration = false, "", nil, nil, nil, false, "", "", nil
 	n.Retained, n.Reboot, n.FinalSnapshot, n.Tested, n.Wish, n.Changes, n.Saver = "", nil, "", "", nil, nil, ""
 	n.Enabling, n.Unbalanced, n.Misplaced, n.Former = false, false, 0, nil
+	n.RollingBack, n.Migrated, n.Added, n.Rejected = false, false, nil, false
 	return &n
 }
 

@@ -52,10 +52,10 @@ func (k *keeper) remove(m *member) bool {
 
 // dissolve ends everything that belongs to the cache. false: something is left.
 func (k *keeper) dissolve(c *cache) bool {
-	k.look(c)
 	if c.FinalSnapshot != "" && !k.lastSave(c) {
 		return false
 	}
+	k.look(c)
 	if !k.abandon() {
 		return false
 	}
@@ -79,7 +79,8 @@ func (k *keeper) dissolve(c *cache) bool {
 	return true
 }
 
-// lastSave makes the final snapshot. If that fails, the cache is not deleted.
+// lastSave makes the final snapshot in the background, and keeps the servers running meanwhile: they may have crashed
+// since the request. true: it is done. If it fails, the cache is not deleted.
 func (k *keeper) lastSave(c *cache) bool {
 	k.s.mu.Lock()
 	r := k.s.snapshots.rows[c.FinalSnapshot]
@@ -87,17 +88,38 @@ func (k *keeper) lastSave(c *cache) bool {
 	if r == nil || r.Status == statusAvailable {
 		return true
 	}
-	err := k.s.save(r)
-	if err == nil {
-		return true
+	if k.finalSave == nil {
+		ended := make(chan error, 1)
+		k.finalSave = ended
+		k.s.start("snapshot "+r.Name, func() {
+			err := errInterrupted
+			defer func() {
+				ended <- err
+				k.stir()
+			}()
+			err = k.s.save(r)
+		})
 	}
-	if k.s.ctx.Err() != nil {
-		return false
+	select {
+	case err := <-k.finalSave:
+		if k.finalSave = nil; err != nil && k.s.ctx.Err() == nil {
+			k.keepAfterAll(c, err)
+		}
+	default:
+		k.pass(c)
 	}
-	k.log.Error("the final snapshot cannot be made: the cache stays", "error", err)
-	k.s.tell(c, "%s was not deleted, as its final snapshot %s failed: %v", c.title(), r.Name, err)
-	k.change(func(c *cache) { c.Status, c.FinalSnapshot = statusAvailable, "" })
 	return false
+}
+
+// keepAfterAll cancels the deletion of a cache whose final snapshot has failed.
+func (k *keeper) keepAfterAll(c *cache, why error) {
+	k.log.Error("the final snapshot cannot be made: the cache stays", "error", why)
+	k.s.tell(c, "%s was not deleted, as its final snapshot %s failed: %v", c.title(), c.FinalSnapshot, why)
+	withoutRetained := func() bool {
+		retained := k.s.clusters.rows[c.Retained]
+		return retained == nil || k.s.drop(retained) == nil
+	}
+	k.changeIf(withoutRetained, func(c *cache) { c.Status, c.FinalSnapshot, c.Retained = statusAvailable, "", "" })
 }
 
 // free closes the endpoints of a cache that has no servers any more.

@@ -42,6 +42,10 @@ type keeper struct {
 	ended   chan struct{}
 	first   bool            // the cache is new: what runs under the names of its nodes is a leftover
 	after   <-chan struct{} // the end of the keeper that had the servers before; nil: none had
+
+	progress  stallWatch
+	stopped   bool       // see stopRejected
+	finalSave chan error // gets the outcome of the final snapshot; nil: none is being made
 }
 
 func (s *Service) newKeeper(c *cache) *keeper {
@@ -91,12 +95,20 @@ func (k *keeper) step(c *cache) (settled, over bool) {
 	if c.Status == statusDeleting {
 		return false, k.dissolve(c)
 	}
-	return k.pass(c), false
+	if c.Rejected {
+		return k.stopRejected(c), false
+	}
+	settled = k.pass(c)
+	k.watchProgress(k.record())
+	return settled, false
 }
 
 func (k *keeper) record() *cache {
 	k.s.mu.Lock()
 	defer k.s.mu.Unlock()
+	if now := k.s.keepers[place{k.group, k.id}]; now != nil && now != k { // the name is another cache's by now
+		return nil
+	}
 	return k.s.tableOf(k.group).rows[k.id]
 }
 
@@ -150,6 +162,9 @@ func (k *keeper) pass(c *cache) (settled bool) {
 	if c.Rewrite {
 		return k.rewrite(c)
 	}
+	if !k.restoreFits(c) {
+		return false
+	}
 	if c.Compatible && k.renounce(c) {
 		return false
 	}
@@ -193,6 +208,7 @@ func (k *keeper) finish(c *cache) {
 	}
 	if _, err := k.s.change(k.group, k.id, func(c *cache) error {
 		c.Status, c.Changes, c.Tested = statusAvailable, nil, "" // the primary to be killed may have ended by itself before
+		c.Added, c.RollingBack = nil, false
 		c.Fresh, c.From, c.Files, c.Moment, c.Strings, c.Data, c.DataOn = false, "", nil, nil, nil, "", ""
 		return nil
 	}); err != nil {

@@ -130,11 +130,3 @@ func (s *Service) askPrimaries(group bool, id, section string) (texts []string) 
 	}
 	return texts
 }
-
-// usedBy asks the servers of a cache how much they hold, since their number and size must not be changed below that. It is called without s.mu.
-func (s *Service) usedBy(group bool, id string) (most int64) {
-	for _, text := range s.askPrimaries(group, id, "memory") {
-		most = max(most, readInfo(text).used)
-	}
-	return most
-}

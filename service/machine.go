@@ -55,6 +55,7 @@ type handle interface {
 	How() string
 	Kill()
 	Stop(patience time.Duration)
+	Shutdown() bool // asks for an orderly exit without waiting; false: the request may not have arrived
 	Reload()
 }
 

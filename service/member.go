@@ -16,12 +16,15 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/service/process"
 )
 
 const (
 	lookPatience = time.Second      // for an answer
 	silence      = 15 * time.Second // after which a server that has answered before counts as hung, and is killed
 	startTime    = time.Minute      // the same for one that never has
+	// hungMisses keeps a pause of the service, or of the whole machine, from looking like a server that hangs.
+	hungMisses = 3
 )
 
 // member belongs to its keeper's goroutine, and to look while that waits for it.
@@ -35,15 +38,22 @@ type member struct {
 	ctx   context.Context // the service's: afterwards another one decides
 	first bool            // it is new: what runs under its name is a leftover
 
-	away    bool      // its host has been silent for so long that the server takes no writes any more
-	left    time.Time // since when
-	back    bool      // it has just come back
-	missed  bool      // callers were told that it is away
-	sought  bool      // it is known whether a process ran before the service started
-	unknown bool      // that this cannot be told has been logged
-	process *server
-	begun   time.Time // when the process was started or found
-	heard   time.Time // when it last answered
+	away     bool      // its host has been silent for so long that the server takes no writes any more
+	left     time.Time // since when
+	back     bool      // it has just come back
+	missed   bool      // callers were told that it is away
+	sought   bool      // it is known whether a process ran before the service started
+	unknown  bool      // that this cannot be told has been logged
+	process  *server
+	begun    time.Time // when the process was started or found
+	heard    time.Time // when it last answered
+	misses   int       // requests in a row that it has not answered
+	exited   time.Time // when the process was found gone
+	stopping bool      // it was asked to shut down
+	orderly  bool      // the last process shut down instead of crashing
+
+	outageReported bool // see reportOutage
+	restoreChecked bool // see restoreFits
 
 	lost     bool   // it has ended, and is to come back
 	failures int    // starts since it last worked
@@ -72,6 +82,7 @@ type serverInfo struct {
 	primary string // host:port that it follows
 	inStep  bool   // the link to the primary is up, and all data was copied
 	copying bool
+	unfit   bool  // a replica that must not be promoted, as when it cannot apply a write
 	handing bool  // it is handing its role over
 	cluster bool  // it is in cluster mode
 	leads   bool  // in cluster mode: it takes writes, and can become part of another cluster
@@ -79,8 +90,11 @@ type serverInfo struct {
 	voters  int64 // in cluster mode: nodes that decide together; 0: the server runs an older program, which does not say
 	inTouch bool  // in cluster mode: what it says of the cluster is what the nodes have decided
 	offset  int64
-	used    int64 // bytes of data
 	loads   int64 // how often it has read its settings; 0: the server runs an older program, which does not say
+
+	history       string // replication ID
+	formerHistory string // the ID before the last failover, which is valid up to formerEnd
+	formerEnd     int64
 }
 
 // up tells that the server takes commands.
@@ -104,6 +118,7 @@ func (m *member) look(c *cache, silent, late bool) {
 			m.log.Warn("the node's host is silent")
 			m.gone()
 		}
+		m.outageReported = false
 		m.back, m.sought = !silent, silent // when the host is back, the server may be there too
 	}
 	if m.away || late {
@@ -129,6 +144,8 @@ func (m *member) look(c *cache, silent, late bool) {
 		if p != nil {
 			m.runs(p)
 			m.log.Info("the server runs on", "pid", p.PID)
+		} else {
+			m.noteExit()
 		}
 		m.readSettings()
 	}
@@ -138,6 +155,7 @@ func (m *member) look(c *cache, silent, late bool) {
 	if !m.process.Alive() {
 		m.how = m.process.How()
 		m.log.Warn("the server has ended", "pid", m.process.PID, "how", m.how)
+		m.noteExit()
 		m.gone()
 		return
 	}
@@ -149,22 +167,30 @@ func (m *member) look(c *cache, silent, late bool) {
 	m.update(c)
 }
 
+// noteExit finds out how the last process ended. Only its parent gets the exit status, and that may have been an earlier
+// service; but a server removes its pid file when it shuts down.
+func (m *member) noteExit() {
+	_, err := m.on.read(m.id, process.PIDFile)
+	m.orderly = errors.Is(err, os.ErrNotExist)
+}
+
 // update has the server say how it is now.
 func (m *member) update(c *cache) {
 	m.now = serverInfo{}
 	if err := m.ask(c); err != nil {
 		m.drop()
+		m.misses++
 		m.log.Debug("the server does not answer", "error", err)
 		return
 	}
-	m.now.answers, m.heard = true, time.Now()
+	m.now.answers, m.heard, m.misses = true, time.Now(), 0
 	if m.up() {
 		m.failures = 0
 	}
 }
 
 func (m *member) runs(p *server) {
-	m.process, m.begun = p, time.Now()
+	m.process, m.begun, m.orderly, m.stopping, m.restoreChecked, m.misses = p, time.Now(), false, false, false, 0
 	engine.Go("end of a server", m.log, func() {
 		select {
 		case <-p.Ended():
@@ -192,6 +218,7 @@ func (m *member) gone() {
 	if m.process.Alive() && !m.away {
 		return
 	}
+	m.exited = time.Now()
 	m.lost = m.lost || !m.heard.IsZero()
 	m.process, m.heard, m.has, m.parted, m.loads = nil, time.Time{}, nil, time.Time{}, 0
 	if m.desk != nil {
@@ -216,7 +243,7 @@ func (m *member) hung() bool {
 	if m.heard.IsZero() {
 		return time.Since(m.begun) > startTime
 	}
-	return time.Since(m.heard) > silence
+	return time.Since(m.heard) > silence && m.misses >= hungMisses
 }
 
 // ask has the server tell of itself.
@@ -250,12 +277,14 @@ func readInfo(info string) serverInfo {
 		n, _ := strconv.ParseInt(lines[name], 10, 64)
 		return n
 	}
-	s := serverInfo{cluster: lines["redis_mode"] == "cluster", loading: lines["loading"] == "1", replica: lines["role"] == "slave", offset: number("master_repl_offset"), heirs: number("group_heirs"), voters: number("group_voters"), inTouch: lines["group_in_touch"] == "1", leads: lines["group_takes_writes"] == "1", used: number("used_memory"), loads: number("config_loads")}
+	s := serverInfo{cluster: lines["redis_mode"] == "cluster", loading: lines["loading"] == "1", replica: lines["role"] == "slave", offset: number("master_repl_offset"), heirs: number("group_heirs"), voters: number("group_voters"), inTouch: lines["group_in_touch"] == "1", leads: lines["group_takes_writes"] == "1", loads: number("config_loads")}
 	s.handing = lines["master_failover_state"] != "no-failover" && lines["master_failover_state"] != ""
+	s.history, s.formerHistory, s.formerEnd = lines["master_replid"], lines["master_replid2"], number("second_repl_offset")-1
 	if s.replica {
+		s.unfit = lines["slave_priority"] == "0"
 		s.primary = net.JoinHostPort(lines["master_host"], lines["master_port"])
 		s.copying = lines["master_sync_in_progress"] == "1"
-		s.inStep = lines["master_link_status"] == "up" && !s.copying
+		s.inStep = lines["master_link_status"] == "up" && !s.copying && !s.unfit
 	}
 	return s
 }

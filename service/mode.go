@@ -170,15 +170,18 @@ func (k *keeper) hindered(c *cache, sh *shard) bool {
 		return false
 	}
 	k.s.tell(c, "Cluster mode is not enabled: %s", onlyFirst)
-	k.change(func(c *cache) {
-		c.Enabling = false
-		sh := c.Shards[0]
-		sh.Nodes = slices.DeleteFunc(sh.Nodes, func(n *node) bool { return n.Extra })
-		for _, n := range sh.Nodes {
-			n.Over = false
-		}
-	})
+	k.change((*cache).stopEnabling)
 	return true
+}
+
+// stopEnabling leaves a group in compatible mode. Its primary must not be in cluster mode yet.
+func (c *cache) stopEnabling() {
+	c.Enabling = false
+	sh := c.Shards[0]
+	sh.Nodes = slices.DeleteFunc(sh.Nodes, func(n *node) bool { return n.Extra })
+	for _, n := range sh.Nodes {
+		n.Over = false
+	}
 }
 
 const onlyFirst = "databases beside 0 have keys, and cluster mode knows only that one"

@@ -58,7 +58,7 @@ func (k *keeper) move(c *cache, sh *shard, n *node) bool {
 	if to == "" {
 		return false
 	}
-	k.changeNode(n.ID, func(n *node) { n.Host, n.Zone, n.Synced, n.Joined = to, at.Zone, false, false })
+	k.changeNode(n.ID, func(n *node) { n.Host, n.Zone, n.Synced, n.Copy, n.Joined = to, at.Zone, false, "", false })
 	k.s.tellNode(c, n.ID, "Cache node %s moves to the host %s", n.ID, at.Address)
 	return true
 }

@@ -8,10 +8,12 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 )
 
 // job is such a piece of work.
 type job struct {
+	begun time.Time
 	stop  context.CancelFunc
 	needs []string // nodes without which it would wait in vain
 	ended <-chan error
@@ -22,7 +24,7 @@ type job struct {
 func (k *keeper) beside(name string, work func(ctx context.Context) error, then func(err error)) {
 	ctx, stop := context.WithCancel(k.s.ctx)
 	ended := make(chan error, 1)
-	k.job = &job{stop: stop, ended: ended, then: then}
+	k.job = &job{begun: time.Now(), stop: stop, ended: ended, then: then}
 	k.s.start(name, func() {
 		err := errInterrupted
 		defer func() {

@@ -404,6 +404,14 @@ func (p *remoteProcess) end(patience time.Duration) {
 	}
 }
 
+func (p *remoteProcess) Shutdown() bool {
+	_, err := p.on.do(order{Do: "shutdown", Node: p.node, PID: p.pid}, orderPatience)
+	if err != nil && !errors.Is(err, errNoAnswer) { // the agent is of a version without this order
+		p.Stop(time.Minute)
+	}
+	return err == nil
+}
+
 func (p *remoteProcess) Reload() {
 	if _, err := p.on.do(order{Do: "reload", Node: p.node, PID: p.pid}, orderPatience); err != nil {
 		p.on.h.log.Warn("a server on another host does not read its settings again", "node", p.node, "error", err)

@@ -63,6 +63,7 @@ type Service struct {
 	users           *table[user]
 	userGroups      *table[userGroup]
 	snapshots       *table[snapshot]
+	released        *table[released]
 	hosts           *table[host] // if there are several
 	away            int          // how many of them are silent
 	keepers         map[place]*keeper
@@ -133,7 +134,13 @@ func open(o Options, r *reign) (*Service, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, c := range s.caches() {
-		s.keep(s.newKeeper(c))
+		k := s.newKeeper(c)
+		for _, g := range s.groups.rows { // whose keepers are started first
+			if !c.Group && g.Retained == c.ID {
+				k.after = s.keepers[placeOf(g)].ended
+			}
+		}
+		s.keep(k)
 	}
 	s.goOnWithSnapshots()
 	s.start("timetable", s.timetable)
@@ -182,6 +189,7 @@ func (s *Service) read() (err error) {
 	err = load(s, &s.users, "users", err)
 	err = load(s, &s.userGroups, "usergroups", err)
 	err = load(s, &s.snapshots, "snapshots", err)
+	err = load(s, &s.released, "addresses", err)
 	err = load(s, &s.topics, "topics", err)
 	err = load(s, &s.targets, "scaling", err)
 	if err != nil {
@@ -236,6 +244,9 @@ func (s *Service) Close() {
 	}
 }
 
+// shutdownPatience is how long StopCaches waits for a server to save its data.
+const shutdownPatience = 10 * time.Minute
+
 // StopCaches ends all servers of a directory in order, so that they have their data on the disk. No service may have it.
 func StopCaches(dir string, log hclog.Logger) (ended int, err error) {
 	lock, err := vfs.OS.Lock(filepath.Join(dir, "lock"))
@@ -251,7 +262,8 @@ func StopCaches(dir string, log hclog.Logger) (ended int, err error) {
 		return 0, err
 	}
 	var all sync.WaitGroup
-	for _, d := range list {
+	failures := make([]error, len(list))
+	for i, d := range list {
 		p, err := process.Find(filepath.Join(dir, "nodes", d.Name()), log)
 		if err != nil {
 			return ended, err
@@ -261,12 +273,15 @@ func StopCaches(dir string, log hclog.Logger) (ended int, err error) {
 			all.Add(1)
 			engine.Go("stop a server", log, func() {
 				defer all.Done()
-				p.Stop(stopPatience)
+				if !p.Terminate(shutdownPatience) {
+					failures[i] = fmt.Errorf("%s (pid %d) has not shut down within %s and is left running, because its data may not be saved: see %s",
+						d.Name(), p.PID, shutdownPatience, filepath.Join(dir, "nodes", d.Name(), "log"))
+				}
 			})
 		}
 	}
 	all.Wait()
-	return ended, nil
+	return ended, errors.Join(failures...)
 }
 
 func (s *Service) nodeDir(id string) string { return filepath.Join(s.options.Dir, "nodes", id) }
@@ -295,7 +310,11 @@ func (s *Service) create(c *cache) error {
 
 // createAfter is create for a cache whose servers another keeper has, until that ends. s.mu is held.
 func (s *Service) createAfter(c *cache, after <-chan struct{}) error {
+	defer clear(s.pool.offered)
 	if err := s.placeNodes(c); err != nil {
+		return err
+	}
+	if err := s.reclaimAddresses(c); err != nil {
 		return err
 	}
 	if err := s.tableOf(c.Group).put(c.ID, c); err != nil {
@@ -310,15 +329,24 @@ func (s *Service) createAfter(c *cache, after <-chan struct{}) error {
 
 // change records what f makes of a copy of a cache, and has its keeper look. s.mu is held.
 func (s *Service) change(group bool, id string, f func(c *cache) error) (*cache, error) {
+	defer clear(s.pool.offered)
 	c, err := s.tableOf(group).change(id, func(c *cache) error {
 		was := s.tableOf(group).rows[id]
 		if err := f(c); err != nil {
 			return err
 		}
 		if was.Status == statusAvailable && c.Status == statusModifying {
-			c.Changes = differences(was, c)
+			c.Changes, c.Added = differences(was, c), addedNodes(was, c)
+			c.Migrated = was.Migration != nil
 		}
-		return s.placeNodes(c)
+		if err := s.placeNodes(c); err != nil {
+			return err
+		}
+		if err := s.reclaimAddresses(c); err != nil {
+			return err
+		}
+		s.releaseAddresses(was, c)
+		return nil
 	})
 	if err == nil && c != nil {
 		s.changed()
@@ -331,6 +359,7 @@ func (s *Service) change(group bool, id string, f func(c *cache) error) (*cache,
 
 // drop forgets a cache; its keeper ends. s.mu is held.
 func (s *Service) drop(c *cache) error {
+	s.releaseAddresses(c, nil)
 	if err := s.tableOf(c.Group).remove(c.ID); err != nil {
 		return err
 	}

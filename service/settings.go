@@ -35,6 +35,9 @@ func (s *Service) settingsOf(c *cache, n *node) map[string]string {
 	}
 	reserved := s.applyParameters(c, all)
 	all["maxmemory"] = strconv.FormatInt(c.Memory/100*(100-reserved), 10)
+	if c.evictionSuspended(n) {
+		all["maxmemory-policy"] = "noeviction"
+	}
 	if c.memcached() {
 		all["engine"], all["bind-source-addr"] = engineMemcached, n.Address
 		var nodes []string
@@ -65,6 +68,9 @@ func (s *Service) settingsOf(c *cache, n *node) map[string]string {
 		all["lease-file"] = filepath.Join(s.options.Dir, leaseFile)
 	}
 	all["repl-diskless-sync-delay"] = "0"
+	if n.Zone != "" {
+		all["availability-zone"] = n.Zone
+	}
 	if c.clustered(n) {
 		all["cluster-enabled"], all["cluster-allow-replica-migration"] = "yes", "no"
 		if n.Host != "" { // see forwards

@@ -32,14 +32,7 @@ func (k *keeper) keepShard(c *cache, sh *shard) (done bool) {
 		return false
 	}
 	if first.process == nil {
-		switch candidate := k.candidate(c, sh); {
-		case first.away && k.gather(c, sh):
-		case candidate != nil:
-			k.promote(c, sh, candidate)
-		case k.heirIsLate(c, sh):
-		default:
-			k.start(c, sh, sh.node(sh.Primary))
-		}
+		k.replacePrimary(c, sh, first)
 		return false
 	}
 	if done = k.lead(c, sh, first); k.record() != c { // the primary may be another one by now, and must not be told to follow this one
@@ -69,9 +62,12 @@ func (k *keeper) reboot(c *cache, sh *shard) bool {
 			continue
 		}
 		m := k.members[id]
-		if m.process != nil {
-			m.process.Stop(stopPatience)
-			m.gone()
+		if !m.sought {
+			return false
+		}
+		if m.process != nil { // not killed after a timeout: it may be saving the only copy of its data
+			m.stopping = m.stopping || m.process.Shutdown()
+			return false
 		}
 		m.retry, m.failures = time.Time{}, 0
 		k.start(c, sh, n)
@@ -84,48 +80,6 @@ func (k *keeper) reboot(c *cache, sh *shard) bool {
 	return true
 }
 
-// candidate is the replica that has most of the data, nil if the primary had better come back. If several have as much, it is one that leads already: the primary may have handed its role
-// over before it ended.
-func (k *keeper) candidate(c *cache, sh *shard) (best *member) {
-	if !c.AutomaticFailover && !c.memcached() {
-		return nil
-	}
-	for _, n := range sh.Nodes {
-		m := k.members[n.ID]
-		if n.ID == sh.Primary || !n.Synced || !m.up() {
-			continue
-		}
-		if best == nil || m.now.offset > best.now.offset || m.now.offset == best.now.offset && best.now.replica && !m.now.replica {
-			best = m
-		}
-	}
-	return best
-}
-
-// heirIsLate tells that a replica could take over, as far as is known, and only has not answered in time. Until it does, or is killed since it hangs, the former primary stays away: a memcached would
-// come back empty, and a large redis after a while.
-func (k *keeper) heirIsLate(c *cache, sh *shard) bool {
-	return (c.AutomaticFailover || c.memcached()) && slices.ContainsFunc(sh.Nodes, func(n *node) bool {
-		m := k.members[n.ID]
-		return n.ID != sh.Primary && n.Synced && m.process != nil && m.failures == 0 && !m.now.answers
-	})
-}
-
-// gather starts the replicas of a primary whose host is away, as after an outage of all hosts. more: one that may have the most data is still starting.
-func (k *keeper) gather(c *cache, sh *shard) (more bool) {
-	for _, n := range sh.Nodes {
-		m := k.members[n.ID]
-		if m.away || !m.sought || m.up() {
-			continue
-		}
-		if m.process == nil {
-			k.start(c, sh, n)
-		}
-		more = more || n.Synced && time.Since(m.begun) < long
-	}
-	return more
-}
-
 // promote makes a candidate the primary. The former one's process is gone, or it is a replica. It is on record before the server knows: whatever ends in between, only this one will be told.
 func (k *keeper) promote(c *cache, sh *shard, candidate *member) {
 	former := sh.Primary
@@ -134,8 +88,8 @@ func (k *keeper) promote(c *cache, sh *shard, candidate *member) {
 	changed := k.changeIf(gone, func(c *cache) {
 		sh := c.shard(sh.ID)
 		sh.Primary = candidate.id
-		for _, n := range sh.Nodes {
-			n.Synced = n.Synced && n.ID != former
+		if n := sh.node(former); n != nil {
+			n.Synced, n.Copy = false, copyRecent
 		}
 		if c.Wish != nil && c.Wish.Shard == sh.ID {
 			c.Wish = nil
@@ -168,6 +122,9 @@ func (k *keeper) lead(c *cache, sh *shard, m *member) bool {
 		if next.up() {
 			k.promote(c, sh, next)
 		}
+		return false
+	}
+	if m.now.fenced(c, sh.node(m.id)) && !k.mayUnfence(c, sh, m) {
 		return false
 	}
 	if err := m.command("REPLICAOF", "NO", "ONE"); err != nil {
@@ -218,10 +175,9 @@ func (k *keeper) follow(c *cache, sh *shard, n *node, first *member) bool {
 	if !m.sought {
 		return false
 	}
-	if m.away { // its data is old when it comes back
-		if n.Synced {
-			k.changeNode(n.ID, func(n *node) { n.Synced = false })
-		}
+	at := c.at(sh.node(sh.Primary).Address)
+	k.trackReplica(c, n, m, first, m.now.inStep && m.now.primary == at && first.up())
+	if m.away {
 		return true
 	}
 	if m.process == nil {
@@ -233,7 +189,7 @@ func (k *keeper) follow(c *cache, sh *shard, n *node, first *member) bool {
 	if !m.up() || !first.up() {
 		return false
 	}
-	if at := c.at(sh.node(sh.Primary).Address); !m.now.replica || m.now.primary != at {
+	if !m.now.replica || m.now.primary != at {
 		if !m.now.replica { // all servers are asked at the same time: the primary may have handed its role over to this one since it answered
 			first.update(c)
 		}
@@ -244,19 +200,6 @@ func (k *keeper) follow(c *cache, sh *shard, n *node, first *member) bool {
 			m.log.Error("the server does not follow the primary", "error", err)
 		}
 		return false
-	}
-	switch {
-	case m.now.inStep:
-		m.parted = time.Time{}
-	case m.parted.IsZero():
-		m.parted = time.Now()
-	}
-	if synced := m.now.inStep || n.Synced && time.Since(m.parted) < astray; synced != n.Synced {
-		k.change(func(c *cache) {
-			if _, n := c.find(n.ID); n != nil {
-				n.Synced = synced
-			}
-		})
 	}
 	if m.now.inStep {
 		k.recovered(c, m)

@@ -172,6 +172,9 @@ func (k *keeper) reshape(c *cache, safe bool) (done bool) {
 
 // rebalance has all shards that stay get as many slots. The others have none afterwards, and their replicas until then. Slots of a shard that nobody leads cannot move: it is waited for.
 func (k *keeper) rebalance(c *cache, known string) {
+	if k.told.record != c { // the servers may not have suspended eviction yet
+		return
+	}
 	words, view := []string{"rebalance", known}, k.view(c)
 	for _, sh := range c.Shards {
 		first := sh.node(sh.Primary)
@@ -190,6 +193,10 @@ func (k *keeper) rebalance(c *cache, known string) {
 	k.runCluster(c, func(err error) {
 		if err != nil {
 			k.log.Error("the slots cannot be shared anew yet", "error", err)
+			if strings.Contains(err.Error(), "(maxmemory)") {
+				k.readSlots(c)
+				k.rollBack(k.record(), "a node group has run out of memory for the slots that it was to receive")
+			}
 			return
 		}
 		if k.readSlots(c); k.record().misplaced() == 0 {
@@ -205,6 +212,9 @@ func (k *keeper) readSlots(c *cache) {
 		if own, leads := k.members[sh.Primary].slots(); leads {
 			slots[sh.ID] = own
 		}
+	}
+	if !slices.ContainsFunc(k.record().Shards, func(sh *shard) bool { now, known := slots[sh.ID]; return known && now != sh.Slots }) {
+		return
 	}
 	k.change(func(c *cache) {
 		for _, sh := range c.Shards {

@@ -118,8 +118,8 @@ var errNotSaved = errors.New("saving has failed: see the log of the node")
 
 // saveShard has a server save, a replica if there is one, and takes the file. A server or its host may be lost meanwhile: then another one does it, as soon as the loss is noticed.
 func (s *Service) saveShard(r *snapshot, id string) (size int64, err error) {
-	failed := 0
-	for range takeOverAttempts {
+	failed, begun := 0, time.Now()
+	for attempt := 0; attempt < takeOverAttempts; attempt++ {
 		s.mu.Lock()
 		c := s.tableOf(r.Of.Group).rows[r.Of.ID]
 		s.mu.Unlock()
@@ -127,10 +127,20 @@ func (s *Service) saveShard(r *snapshot, id string) (size int64, err error) {
 			return 0, fmt.Errorf("%s has no shard %s any more", r.Of.ID, id)
 		}
 		from := c.saver(c.shard(id))
-		if size, err = s.saveFrom(c, from, s.fileOf(r.Name, id)); err == nil {
+		if r.Final { // a replica may lack writes that nothing else will hold
+			from = c.shard(id).Primary
+		}
+		if err = s.readyToSave(c, from, r.Final); err == nil {
+			size, err = s.saveFrom(c, from, s.fileOf(r.Name, id))
+		}
+		if err == nil {
 			return size, nil
 		}
-		s.log.Warn("a node could not save", "node", from, "error", err)
+		if errors.Is(err, errRecovering) && time.Since(begun) < transferLimit { // which takes as long as there is data
+			attempt--
+		} else {
+			s.log.Warn("a node could not save", "node", from, "error", err)
+		}
 		var refused replyError // one that was lost and is back may be loading its data still
 		if errors.Is(err, errNotSaved) || errors.As(err, &refused) && !strings.HasPrefix(string(refused), "LOADING") {
 			if failed++; failed == saveAttempts {
@@ -144,6 +154,29 @@ func (s *Service) saveShard(r *snapshot, id string) (size int64, err error) {
 		}
 	}
 	return 0, err
+}
+
+var errRecovering = errors.New("the node is still recovering its data")
+
+// readyToSave refuses a server that has restarted and may not have all data yet. primary: it must be the primary.
+func (s *Service) readyToSave(c *cache, id string, primary bool) error {
+	l, err := s.dialNode(c, id, lookPatience)
+	if err != nil {
+		return err
+	}
+	defer l.conn.Close()
+	text, err := l.do(lookPatience, "INFO", "replication", "persistence")
+	if err != nil {
+		return err
+	}
+	_, n := c.find(id)
+	switch now := readInfo(text); {
+	case now.loading, now.fenced(c, n):
+		return errRecovering
+	case primary && (now.replica && c.Migration == nil || c.Retained != "" && c.Retained != id):
+		return errors.New("the shard is changing its primary")
+	}
+	return nil
 }
 
 // saveFrom has a node save, and takes its file.

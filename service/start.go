@@ -15,6 +15,13 @@ func (k *keeper) start(c *cache, sh *shard, n *node) {
 	if m.lost && m.failures == 0 {
 		k.s.tellNode(c, n.ID, "Recovering cache nodes %s", n.ID)
 	}
+	if n.ID != sh.Primary && !c.Cluster {
+		_, now := k.record().find(n.ID) // the record may have changed in this pass
+		if now == nil {
+			return
+		}
+		k.recordRank(now, k.rankAtStart(c, sh, now))
+	}
 	m.failures++
 	m.retry = time.Now().Add(min(mostBackOff, 50*time.Millisecond<<min(m.failures, 10)))
 	m.begun = time.Now()
@@ -65,6 +72,8 @@ func (k *keeper) launch(c *cache, sh *shard, n *node, m *member) (*server, error
 		} else if !c.Cluster {
 			args = append(args, "--cluster-takes-over="+from)
 		}
+	} else if n.ID == sh.Primary && c.restartsFenced(sh) {
+		args = append(args, "--replicaof="+from)
 	}
 	return m.on.launch(m.id, args...)
 }

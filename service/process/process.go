@@ -22,9 +22,11 @@ import (
 
 const (
 	lockFile   = "lock"
-	pidFile    = "pid"
 	outputFile = "output" // what is said before the log is open, and a crash's last words
 )
+
+// PIDFile is written by a server in its directory, and removed unless it crashes.
+const PIDFile = "pid"
 
 // Process is a server that runs apart from whoever looks after it.
 type Process struct {
@@ -44,7 +46,7 @@ func Start(dir, program string, log hclog.Logger, args ...string) (*Process, err
 	if err := locked(lock); err != nil {
 		return nil, err
 	}
-	pid := filepath.Join(dir, pidFile)
+	pid := filepath.Join(dir, PIDFile)
 	if err := os.Remove(pid); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}
@@ -88,7 +90,7 @@ func Find(dir string, log hclog.Logger) (*Process, error) {
 		case time.Now().After(deadline):
 			return nil, fmt.Errorf("a process has %s and does not say which one it is", filepath.Join(dir, lockFile))
 		}
-		text, _ := os.ReadFile(filepath.Join(dir, pidFile))
+		text, _ := os.ReadFile(filepath.Join(dir, PIDFile))
 		pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
 		if err != nil {
 			continue
@@ -197,6 +199,18 @@ func (p *Process) Kill() { p.end(unix.SIGKILL, time.Minute) }
 // Stop asks the process to end in order, and kills it if it has not after patience.
 func (p *Process) Stop(patience time.Duration) { p.end(unix.SIGTERM, patience) }
 
+// Terminate asks the process to shut down, and reports whether it has within patience. It is never killed: it may be
+// saving the only copy of its data.
+func (p *Process) Terminate(patience time.Duration) bool {
+	p.signal(unix.SIGTERM)
+	select {
+	case <-p.ended:
+		return true
+	case <-time.After(patience):
+		return false
+	}
+}
+
 func (p *Process) end(signal unix.Signal, patience time.Duration) {
 	for ; p.Alive(); signal, patience = unix.SIGKILL, time.Minute {
 		p.signal(signal)
@@ -205,6 +219,12 @@ func (p *Process) end(signal unix.Signal, patience time.Duration) {
 		case <-time.After(patience):
 		}
 	}
+}
+
+// Shutdown asks the process to exit in order, and does not wait.
+func (p *Process) Shutdown() bool {
+	p.signal(unix.SIGTERM)
+	return true
 }
 
 // Reload asks the process to read its settings again.
