@@ -81,17 +81,14 @@ func (a *authority) outlives(ends time.Time) bool {
 	return a.open() == nil && a.cert.NotAfter.After(ends)
 }
 
-// endOf tells until when the first certificate in a text is good; the zero time, if there is none.
-func endOf(text []byte) time.Time {
+// firstCertificate parses the first one in a text; nil if there is none.
+func firstCertificate(text []byte) *x509.Certificate {
 	block, _ := pem.Decode(text)
 	if block == nil {
-		return time.Time{}
+		return nil
 	}
-	c, err := x509.ParseCertificate(block.Bytes)
-	if err != nil {
-		return time.Time{}
-	}
-	return c.NotAfter
+	c, _ := x509.ParseCertificate(block.Bytes) // nil after an error
+	return c
 }
 
 // path is what clients need to know the servers.

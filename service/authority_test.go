@@ -35,7 +35,7 @@ func TestCertificatesAreReplacedInTime(t *testing.T) {
 	if ends, err = b.certify(dir, "127.0.0.1"); err != nil || b.outlives(ends) {
 		t.Errorf("%s, %v", ends, err)
 	}
-	if text, err := os.ReadFile(filepath.Join(dir, certFile)); err != nil || !endOf(text).Equal(ends.Truncate(time.Second)) {
-		t.Errorf("the file says %s, not %s, %v", endOf(text), ends, err)
+	if text, err := os.ReadFile(filepath.Join(dir, certFile)); err != nil || !firstCertificate(text).NotAfter.Equal(ends.Truncate(time.Second)) {
+		t.Errorf("the certificate in the file does not end at %s: %v", ends, err)
 	}
 }

@@ -11,17 +11,16 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/engine"
 	quorum "github.com/cachesrv/cachesrv/engine/group/member"
 )
@@ -37,6 +36,7 @@ type Hosts struct {
 	opened chan struct{} // closed when member is there
 	here   *localHost
 	agent  *agent
+	secret atomic.Pointer[string] // see watchSecret
 
 	orders    *http.Transport    // to agents
 	api       *http.Transport    // to the host that leads
@@ -80,21 +80,20 @@ func OpenHosts(o Options, at HostOptions, serve func(*Service) http.Handler) (h 
 	if at, err = placeOfHost(&o, at); err != nil {
 		return nil, err
 	}
-	address := netip.MustParseAddrPort(at.Address) // placeOfHost has checked that
-	keys, err := quorum.SecretKeys(allHosts, secret)
-	if err != nil {
-		return nil, err
-	}
 	h = &Hosts{o: o, at: at, serve: serve, log: o.Log, lock: lock, opened: make(chan struct{}), here: newLocalHost(&o), news: make(chan struct{}, 1), met: make(chan struct{}), led: make(chan struct{})}
 	h.ctx, h.stop = context.WithCancel(context.Background())
 	h.quit = h.ctx.Done()
 	h.agent = newAgent(h.here)
 	h.orders, h.api = h.transport(streamOrders), h.transport(streamAPI)
 	h.forwards = newForwards(h)
-	m := quorum.Options{Group: allHosts, Within: allHosts, Dir: filepath.Join(o.Dir, hostsDir), Listen: []string{address.Addr().String()}, Door: int(address.Port()), Join: at.Join, Keys: keys, Version: config.Version,
-		Log: o.Log.Named(hostsDir), Begin: nothingAgreed(), Changed: func(quorum.Agreement) { h.changed() }, Stream: h.take}
-	m.Host, m.Port, m.Control = m.Listen[0], m.Door, m.Door
-	if h.member, err = quorum.Open(m); err != nil {
+	h.secret.Store(&secret)
+	m, err := memberOptions(&o, at, func() string { return *h.secret.Load() }, true)
+	if err != nil {
+		h.stop()
+		return nil, err
+	}
+	m.Changed, m.Stream = func(quorum.Agreement) { h.changed() }, h.take
+	if h.member, err = quorum.Open(*m); err != nil {
 		h.stop()
 		if !known { // the next start may say something else
 			err = errors.Join(err, os.Remove(filepath.Join(o.Dir, hostsDir, selfFile)))
@@ -113,7 +112,8 @@ func OpenHosts(o Options, at HostOptions, serve func(*Service) http.Handler) (h 
 	}
 	close(h.opened)
 	h.start("lead", h.lead)
-	h.start("lease", h.renew)
+	h.start("lease", func() { h.renew(!known) })
+	h.start("secret", h.watchSecret)
 	h.start("forwards", h.forwards.run)
 	h.start("copies", h.mirror)
 	return h, nil

@@ -235,12 +235,14 @@ func (k *keeper) look(c *cache) {
 	for _, sh := range c.Shards {
 		for _, n := range sh.Nodes {
 			m := k.members[n.ID]
-			if m != nil && m.host != n.Host && (m.away || k.remove(m)) { // it has moved to another host
+			first := k.first && (m == nil || c.Fresh)                                          // a host that has joined again keeps its nodes: see adopt
+			if m != nil && m.host != n.Host && (m.away || k.s.silent(m.host) || k.remove(m)) { // it has moved to another host
+				m.drop()
 				m = nil
 			}
 			if m == nil {
 				on := k.s.machineOf(n.Host)
-				m = &member{id: n.ID, host: n.Host, on: on, dir: on.stagingDir(n.ID), log: k.log.With("node", n.ID), stir: k.stir, ctx: k.s.ctx, first: k.first}
+				m = &member{id: n.ID, host: n.Host, on: on, dir: on.stagingDir(n.ID), log: k.log.With("node", n.ID), stir: k.stir, ctx: k.s.ctx, first: first}
 				k.members[n.ID] = m
 			}
 			all.Add(1)

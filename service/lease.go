@@ -28,8 +28,8 @@ const (
 
 func (h *Hosts) leasePath() string { return filepath.Join(h.o.Dir, leaseFile) }
 
-// renew asks the leading host again and again.
-func (h *Hosts) renew() {
+// renew asks the leading host again and again. newID: a lease that is still running was granted to this host under another ID.
+func (h *Hosts) renew(newID bool) {
 	self := renewal{h.member.ID(), host{h.at.Address, h.at.Zone, h.o.Memory, h.o.Dir}}
 	t := time.NewTicker(renewPeriod)
 	defer t.Stop()
@@ -38,8 +38,9 @@ func (h *Hosts) renew() {
 	for {
 		asked := lease.Now()
 		primaries, err := h.askLease(&self)
-		if err == nil && lease.Read(h.leasePath()) == 0 {
+		if err == nil && (newID || lease.Read(h.leasePath()) == 0) {
 			err = h.depose(primaries)
+			newID = newID && err != nil
 		}
 		if err == nil {
 			err = lease.Write(h.leasePath(), asked+hostLease)
@@ -61,7 +62,7 @@ func (h *Hosts) renew() {
 	}
 }
 
-// depose ends servers that have been primaries and are not by now. The lease was over, so others may have taken their places, and would not be heard of here.
+// depose fences servers that have been primaries and are not by now. The lease was over, so others may have taken their places, and would not be heard of here.
 func (h *Hosts) depose(primaries []string) error {
 	nodes, err := h.here.nodes()
 	if err != nil {
@@ -76,36 +77,41 @@ func (h *Hosts) depose(primaries []string) error {
 		if err != nil {
 			return err
 		}
-		if p != nil && !h.follows(node) {
-			h.log.Warn("this server was a primary before the host was away, and is ended", "node", node)
+		if p == nil {
+			continue
+		}
+		if err := h.fence(node); err != nil {
+			h.log.Warn("this server may have been a primary before the host was away, and is ended", "node", node, "error", err)
 			p.Kill()
 		}
 	}
 	return nil
 }
 
-// follows tells whether a server says that it is a replica.
-func (h *Hosts) follows(node string) bool {
-	for _, text := range h.state().Rows[tableGroups] {
-		c := &cache{}
-		if json.Unmarshal(text, c) != nil {
-			continue
+// fence makes a server that is a primary a replica of its own address. Unlike a kill, that keeps the writes which only
+// its memory has, so that it can save them before its next full sync.
+func (h *Hosts) fence(node string) error {
+	for _, table := range []string{tableGroups, tableClusters} {
+		for _, text := range h.state().Rows[table] {
+			c := &cache{}
+			if json.Unmarshal(text, c) != nil {
+				continue
+			}
+			if _, n := c.find(node); n != nil {
+				return fenceNode(h.here, c, n)
+			}
 		}
-		if _, n := c.find(node); n == nil {
-			continue
-		}
-		l, err := dialServer(h.here, node)
-		if err != nil {
-			return false
-		}
-		defer l.conn.Close()
-		if _, err := l.do(lookPatience, "AUTH", serviceUser, c.Secret); err != nil {
-			return false
-		}
-		text, err := l.do(lookPatience, "INFO", "replication")
-		return err == nil && readInfo(text).replica
 	}
-	return false
+	return errors.New("no cache has this node")
+}
+
+func fenceNode(on machine, c *cache, n *node) error {
+	m := &member{id: n.ID, on: on, ctx: context.Background()}
+	defer m.drop()
+	if err := m.ask(c); err != nil || m.now.replica {
+		return err
+	}
+	return m.command("REPLICAOF", n.Address, portOf(c))
 }
 
 // renewal is what a host says of itself.

@@ -128,7 +128,7 @@ func (h *localHost) nodes() (list []string, err error) {
 
 func (h *localHost) lose(node string) error {
 	from, to := h.nodeDir(node), filepath.Join(h.dir, "lost", node+time.Now().UTC().Format("-20060102T150405"))
-	h.log.Warn("no cache has this node: its server is ended, and its data moved aside", "node", node, "to", to)
+	h.log.Warn("no cache has this node here: its server is ended, and its data moved aside", "node", node, "to", to)
 	if err := h.stop(node); err != nil {
 		return err
 	}

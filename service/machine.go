@@ -36,9 +36,9 @@ type machine interface {
 	figures() (map[string]float64, error)
 	// nodes are all that have a directory there.
 	nodes() ([]string, error)
-	// lose ends the server of a node that no cache has, and moves its data aside.
+	// lose ends the server of a node that no cache has on this host, and moves its data aside.
 	lose(node string) error
-	// drop ends the server of a node that is gone, or on another host by now, and deletes its data.
+	// drop ends the server of a node that is gone, and deletes its data.
 	drop(node string) error
 }
 

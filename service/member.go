@@ -6,6 +6,7 @@ package service
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"net"
 	"os"
@@ -65,9 +66,9 @@ type member struct {
 	link     *link
 	settings string // what the files say that it has read, or is to read
 	users    string
-	loads    int64     // how often it had read them when it was last asked to read them again; 0: it has, or cannot say
-	asked    time.Time // when that was
-	valid    time.Time // until when its certificate is good; the zero time: it has none
+	loads    int64             // how often it had read them when it was last asked to read them again; 0: it has, or cannot say
+	asked    time.Time         // when that was
+	cert     *x509.Certificate // nil: it has none
 
 	now    serverInfo
 	down   bool      // it does not serve, which Service.down has

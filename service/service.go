@@ -146,6 +146,7 @@ func open(o Options, r *reign) (*Service, error) {
 	s.start("timetable", s.timetable)
 	s.start("metrics", s.observe)
 	s.start("log delivery", s.deliverLogs)
+	s.start("certificate authority", s.watchAuthority)
 	s.start("topics", s.tellTopics)
 	if r != nil {
 		s.start("hosts", s.tidy)

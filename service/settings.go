@@ -146,11 +146,17 @@ func (s *Service) filesOf(c *cache, n *node) (settings, users string, err error)
 
 // certify gives the node a certificate that is good for all addresses of its cache.
 func (m *member) certify(by *authority, c *cache) error {
-	ends, err := by.certify(m.dir, c.addresses()...)
-	if err == nil {
-		m.valid = ends
+	if _, err := by.certify(m.dir, c.addresses()...); err != nil {
+		return err
 	}
+	text, err := os.ReadFile(filepath.Join(m.dir, certFile))
+	m.cert = firstCertificate(text)
 	return err
+}
+
+// needsCertificate reports whether the node's certificate is about to expire, or is of a former authority.
+func (m *member) needsCertificate(by *authority) bool {
+	return m.cert != nil && (by.outlives(m.cert.NotAfter) || by.superseded(m.cert))
 }
 
 // readSettings finds out what a server that runs already was told.
@@ -158,7 +164,7 @@ func (m *member) readSettings() {
 	settings, _ := m.on.read(m.id, settingsFile)
 	users, _ := m.on.read(m.id, usersFile)
 	cert, _ := m.on.read(m.id, certFile)
-	m.settings, m.users, m.valid = string(settings), string(users), endOf(cert)
+	m.settings, m.users, m.cert = string(settings), string(users), firstCertificate(cert)
 }
 
 // told says from which records the settings were made that a keeper's servers have.
@@ -194,7 +200,7 @@ func (k *keeper) renew(c *cache) (done bool) {
 // expiring tells that some server needs another certificate.
 func (k *keeper) expiring() bool {
 	for _, m := range k.members {
-		if k.s.ca.outlives(m.valid) {
+		if m.needsCertificate(&k.s.ca) {
 			return true
 		}
 	}
@@ -228,10 +234,11 @@ func (k *keeper) renewNode(c *cache, n *node, m *member) bool {
 	}
 	m.loads = 0
 	settings, users, err := k.s.filesOf(c, n)
-	expires := c.TLS && k.s.ca.outlives(m.valid)
+	expires := c.TLS && m.needsCertificate(&k.s.ca)
 	if err == nil && settings == m.settings && users == m.users && !expires {
 		return true
 	}
+	had := *m
 	newUsers, behind := users != m.users, err == nil && needsRestart(c, m.settings, settings)
 	if err == nil && c.TLS && (expires || !strings.Contains(m.settings, certFile)) { // it was started without
 		err = errors.Join(os.MkdirAll(m.dir, 0o700), m.certify(&k.s.ca, c))
@@ -244,6 +251,7 @@ func (k *keeper) renewNode(c *cache, n *node, m *member) bool {
 	}
 	if err != nil {
 		m.log.Error("the node's settings cannot be written", "error", err)
+		m.settings, m.users, m.cert = had.settings, had.users, had.cert // so that it is tried again
 		return false
 	}
 	m.loads = m.now.loads

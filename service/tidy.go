@@ -37,10 +37,10 @@ func (s *Service) tidy() {
 				continue
 			}
 			for _, node := range list {
-				if known, here := s.whereIs(node, id); !here {
+				if !s.hasNode(id, node) && !s.adopt(id, node) {
 					if key := id + " " + node; !before[key] {
 						astray[key] = true
-					} else if err := s.clear(id, node, known); err != nil {
+					} else if err := s.machineOf(id).lose(node); err != nil { // also one that was replaced: it may have writes that no other has
 						s.log.Error("what is left of a node cannot be removed", "node", node, "host", id, "error", err)
 					}
 				}
@@ -50,23 +50,16 @@ func (s *Service) tidy() {
 	}
 }
 
-// whereIs tells whether there is a node, and whether a host has it.
-func (s *Service) whereIs(node, host string) (known, here bool) {
+// hasNode tells whether a node is on record for a host.
+func (s *Service) hasNode(host, node string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, c := range s.caches() {
 		if _, n := c.find(node); n != nil {
-			return true, n.Host == host
+			return n.Host == host
 		}
 	}
-	return false, false
-}
-
-func (s *Service) clear(host, node string, known bool) error {
-	if known {
-		return s.machineOf(host).drop(node)
-	}
-	return s.machineOf(host).lose(node)
+	return false
 }
 
 // forgetHosts lets go of hosts that have been away for long and have no nodes any more, so that others may vote in their places. One that comes back joins again by itself.

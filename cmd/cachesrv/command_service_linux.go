@@ -84,7 +84,7 @@ are found again when it starts.`,
 		},
 	}
 	stop.Flags().StringVar(&o.Dir, "dir", "/var/lib/cachesrv/service", "directory of the service")
-	c.AddCommand(stop, serviceAllowCommand(), serviceHostsCommand())
+	c.AddCommand(stop, serviceAllowCommand(), serviceHostsCommand(), serviceRecoverCommand())
 	return c
 }
 

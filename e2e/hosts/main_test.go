@@ -118,7 +118,7 @@ func (h *host) answers() {
 }
 
 // Must is that of Caches for a caller who asks again, as AWS's clients do, when another host takes over the service meanwhile. That may happen whenever this machine stands still for a second.
-// Nobody knows then what has become of the request: if it is refused now, it was done.
+// Nobody knows then what has become of the request, so the next one may be refused, but only as a repetition.
 func (h *host) Must(action string, members ...string) {
 	h.Helper()
 	unknown := false
@@ -130,11 +130,32 @@ func (h *host) Must(action string, members ...string) {
 		case !errors.As(err, &r) || r.Status >= http.StatusInternalServerError:
 			unknown = true
 			return false, err.Error()
-		case !unknown:
+		case !unknown || !repeated(action, r):
 			h.Fatalf("%s %q: %v", action, members, err)
 		}
 		return true, ""
 	})
+}
+
+// repeated reports whether a refusal shows that the same request has taken effect before.
+func repeated(action string, r *harness.Refusal) bool {
+	inState := func(status string) bool {
+		return strings.HasPrefix(r.Code, "Invalid") && strings.Contains(r.Code, "State") && strings.Contains(r.Message, status)
+	}
+	switch {
+	case strings.HasPrefix(action, "Create"), strings.HasPrefix(action, "Restore"):
+		return strings.Contains(r.Code, "AlreadyExists")
+	case strings.HasPrefix(action, "Delete"):
+		return strings.HasPrefix(r.Code, strings.TrimPrefix(action, "Delete")+"NotFound") || inState("status deleting") || inState("being deleted")
+	case action == "StartMigration":
+		return r.Code == "ReplicationGroupAlreadyUnderMigrationFault"
+	case action == "CompleteMigration":
+		return r.Code == "ReplicationGroupNotUnderMigrationFault"
+	case strings.HasSuffix(action, "ReplicaCount") && r.Code == "NoOperationFault",
+		action == "ModifyReplicationGroupShardConfiguration" && strings.Contains(r.Message, "leaves none to remove"):
+		return true
+	}
+	return inState("and is modifying")
 }
 
 // vanish is Vanish, with the service.
