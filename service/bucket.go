@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/core/vfs"
+	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/redis/backup"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 	"github.com/cachesrv/cachesrv/service/api"
@@ -98,7 +99,7 @@ func (s *Service) export(ctx context.Context, source string, to export) (*api.Co
 // goOnExporting copies a snapshot in the background. A service that ends meanwhile does it again at its next start.
 func (s *Service) goOnExporting(r *snapshot) {
 	s.start("export of "+r.Name, func() {
-		err := s.upload(r)
+		err := engine.Catch("export of "+r.Name, s.log, func() error { return s.upload(r) })
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if s.ctx.Err() != nil {

@@ -70,6 +70,7 @@ type cache struct {
 
 	AutomaticFailover bool `json:",omitempty"`
 	Leased            bool `json:",omitempty"` // its primaries take writes only while their hosts have a part in the service
+	Fenceable         bool `json:",omitempty"` // memcached: its servers are of a version that obeys a lease
 	MultiAZ           bool `json:",omitempty"`
 
 	Secret   string    // with which the service and the nodes log in

@@ -12,7 +12,14 @@ import (
 // forget ends the servers of nodes that the record has no more.
 func (k *keeper) forget(c *cache) {
 	for id, m := range k.members {
-		if _, n := c.find(id); n == nil && k.remove(m) {
+		if _, n := c.find(id); n != nil {
+			continue
+		}
+		if k.s.silent(m.host) { // look has not noticed: it sees only the nodes on record
+			m.away = true
+			m.gone()
+		}
+		if (m.away || !k.s.late(m.host)) && k.remove(m) {
 			delete(k.members, id)
 		}
 	}
@@ -55,6 +62,7 @@ func (k *keeper) dissolve(c *cache) bool {
 	if c.FinalSnapshot != "" && !k.lastSave(c) {
 		return false
 	}
+	k.forget(c)
 	k.look(c)
 	if !k.abandon() {
 		return false

@@ -43,9 +43,10 @@ type keeper struct {
 	first   bool            // the cache is new: what runs under the names of its nodes is a leftover
 	after   <-chan struct{} // the end of the keeper that had the servers before; nil: none had
 
-	progress  stallWatch
-	stopped   bool       // see stopRejected
-	finalSave chan error // gets the outcome of the final snapshot; nil: none is being made
+	progress      stallWatch
+	ghostsChecked *cache     // the record with which forgetGhosts last found nothing to do
+	stopped       bool       // see stopRejected
+	finalSave     chan error // gets the outcome of the final snapshot; nil: none is being made
 }
 
 func (s *Service) newKeeper(c *cache) *keeper {
@@ -176,7 +177,9 @@ func (k *keeper) pass(c *cache) (settled bool) {
 		}
 	}
 	settled = k.renew(c) && settled
-	if settled && c.Leased != k.s.leased(c) {
+	if settled && c.Standby && !c.Fenceable && k.allFenceable() {
+		k.change(func(c *cache) { c.Fenceable = true })
+	} else if settled && c.Leased != k.s.leased(c) {
 		k.change(func(c *cache) { c.Leased = k.s.leased(c) })
 	}
 	k.relocate(c, settled)

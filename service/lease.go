@@ -111,6 +111,9 @@ func fenceNode(on machine, c *cache, n *node) error {
 	if err := m.ask(c); err != nil || m.now.replica {
 		return err
 	}
+	if c.memcached() {
+		return errors.New("a memcached accepts writes as a replica too")
+	}
 	return m.command("REPLICAOF", n.Address, portOf(c))
 }
 

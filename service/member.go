@@ -77,21 +77,22 @@ type member struct {
 
 // serverInfo is what a server last said of itself; the zero value, if it did not answer.
 type serverInfo struct {
-	answers bool
-	loading bool
-	replica bool
-	primary string // host:port that it follows
-	inStep  bool   // the link to the primary is up, and all data was copied
-	copying bool
-	unfit   bool  // a replica that must not be promoted, as when it cannot apply a write
-	handing bool  // it is handing its role over
-	cluster bool  // it is in cluster mode
-	leads   bool  // in cluster mode: it takes writes, and can become part of another cluster
-	heirs   int64 // in cluster mode: replicas that could take over
-	voters  int64 // in cluster mode: nodes that decide together; 0: the server runs an older program, which does not say
-	inTouch bool  // in cluster mode: what it says of the cluster is what the nodes have decided
-	offset  int64
-	loads   int64 // how often it has read its settings; 0: the server runs an older program, which does not say
+	answers   bool
+	loading   bool
+	replica   bool
+	primary   string // host:port that it follows
+	inStep    bool   // the link to the primary is up, and all data was copied
+	copying   bool
+	unfit     bool  // a replica that must not be promoted, as when it cannot apply a write
+	handing   bool  // it is handing its role over
+	cluster   bool  // it is in cluster mode
+	leads     bool  // in cluster mode: it takes writes, and can become part of another cluster
+	heirs     int64 // in cluster mode: replicas that could take over
+	voters    int64 // in cluster mode: nodes that decide together; 0: the server runs an older program, which does not say
+	inTouch   bool  // in cluster mode: what it says of the cluster is what the nodes have decided
+	fenceable bool  // memcached: it obeys lease-file
+	offset    int64
+	loads     int64 // how often it has read its settings; 0: the server runs an older program, which does not say
 
 	history       string // replication ID
 	formerHistory string // the ID before the last failover, which is valid up to formerEnd
@@ -280,6 +281,7 @@ func readInfo(info string) serverInfo {
 	}
 	s := serverInfo{cluster: lines["redis_mode"] == "cluster", loading: lines["loading"] == "1", replica: lines["role"] == "slave", offset: number("master_repl_offset"), heirs: number("group_heirs"), voters: number("group_voters"), inTouch: lines["group_in_touch"] == "1", leads: lines["group_takes_writes"] == "1", loads: number("config_loads")}
 	s.handing = lines["master_failover_state"] != "no-failover" && lines["master_failover_state"] != ""
+	s.fenceable = lines["lease_supported"] == "1"
 	s.history, s.formerHistory, s.formerEnd = lines["master_replid"], lines["master_replid2"], number("second_repl_offset")-1
 	if s.replica {
 		s.unfit = lines["slave_priority"] == "0"

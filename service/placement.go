@@ -15,7 +15,7 @@ import (
 
 // leased tells whether the primaries of a cache need a lease: another host may have a replica take over.
 func (s *Service) leased(c *cache) bool {
-	if s.reign == nil || c.memcached() || c.Cluster {
+	if s.reign == nil || c.memcached() && !c.Fenceable || c.Cluster {
 		return false
 	}
 	for _, sh := range c.Shards {

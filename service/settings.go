@@ -35,6 +35,9 @@ func (s *Service) settingsOf(c *cache, n *node) map[string]string {
 	}
 	reserved := s.applyParameters(c, all)
 	all["maxmemory"] = strconv.FormatInt(c.Memory/100*(100-reserved), 10)
+	if s.leased(c) {
+		all["lease-file"] = filepath.Join(s.options.Dir, leaseFile)
+	}
 	if c.evictionSuspended(n) {
 		all["maxmemory-policy"] = "noeviction"
 	}
@@ -63,9 +66,6 @@ func (s *Service) settingsOf(c *cache, n *node) map[string]string {
 	}
 	if c.AtRest {
 		all["encryption-key-file"] = s.keyFile(c)
-	}
-	if s.leased(c) {
-		all["lease-file"] = filepath.Join(s.options.Dir, leaseFile)
 	}
 	all["repl-diskless-sync-delay"] = "0"
 	if n.Zone != "" {

@@ -65,6 +65,9 @@ func (k *keeper) keepCluster(c *cache) (done bool) {
 		return false
 	}
 	k.forgetFormer(c)
+	if done && k.ghostsChecked != c && k.forgetGhosts(c) {
+		k.ghostsChecked = c
+	}
 	return done
 }
 
@@ -178,7 +181,12 @@ func (k *keeper) rebalance(c *cache, known string) {
 	words, view := []string{"rebalance", known}, k.view(c)
 	for _, sh := range c.Shards {
 		first := sh.node(sh.Primary)
-		if !k.members[first.ID].now.leads {
+		if m := k.members[first.ID]; m.away && len(sh.staying()) == 0 && leadsNothing(lineAt(view, c.at(first.Address))) {
+			if sh.Slots != "" { // it gave them away just before its host was lost, and cannot say so
+				k.change(func(c *cache) { c.shard(sh.ID).Slots = "" })
+				return
+			}
+		} else if !m.now.leads {
 			return
 		}
 		if len(sh.staying()) == 0 {

@@ -147,3 +147,56 @@ func TestLeftBehind(t *testing.T) {
 		}
 	}
 }
+
+// lostDesk belongs to a server whose host does not answer.
+type lostDesk struct{ desk }
+
+func (lostDesk) Leave(string) error { return errNoAnswer }
+func (lostDesk) Close()             {}
+
+// lostProcess cannot be ended, for the same reason.
+type lostProcess struct{ handle }
+
+func (lostProcess) Alive() bool { return true }
+func (lostProcess) Kill()       {}
+
+// TestHostLostAfterANodeHasLeft: a node is off the record, and its host is lost before its server has been ended and has
+// given back its endpoints. The operation ends all the same.
+func TestHostLostAfterANodeHasLeft(t *testing.T) {
+	c, k, on := losing(t, "")
+	hosts := onHosts("us-east-1a", "us-east-1b")
+	k.s.reign, k.s.hosts = hosts.reign, hosts.hosts
+	k.s.reign.heard["2"] = time.Time{}
+	k.members["gone"] = &member{id: "gone", host: "2", on: on, log: k.log, dir: k.s.nodeDir("gone"), process: &server{1, lostProcess{}},
+		desk: lostDesk{}, has: map[string]bool{"127.0.0.9:6379": true}}
+	if k.forget(c); !k.handOut(c) {
+		t.Error("the keeper waits for the lost host")
+	}
+}
+
+// TestLostAfterItGaveItsSlotsAway: the primary of a shard that is to go is lost before it is on record that it has no slots.
+func TestLostAfterItGaveItsSlotsAway(t *testing.T) {
+	for slots, want := range map[string]string{"": "", " 100-16383": "100-16383"} {
+		c, k, _ := losing(t, fmt.Sprintf(ofTwoShards, "master,fail", slots, "slave a", ""))
+		c.Unbalanced, c.Shards[0].Slots, k.told.record = true, "100-16383", c
+		for _, n := range c.Shards[0].Nodes {
+			n.Leaving = true
+		}
+		if k.rebalance(c, ""); k.record().Shards[0].Slots != want || k.job != nil {
+			t.Errorf("slots%s: %q are on record", slots, k.record().Shards[0].Slots)
+		}
+	}
+}
+
+// TestGhostsAreForgotten: a node that was rebuilt leaves its former self in the cluster. One with slots must stay.
+func TestGhostsAreForgotten(t *testing.T) {
+	for ghost, want := range map[string]string{
+		"g :0@0 slave,fail,noaddr c 0 0 1 disconnected\n":          "CLUSTER FORGET g",
+		"g :0@0 master,fail,noaddr - 0 0 1 disconnected 100-199\n": "",
+	} {
+		c, k, on := losing(t, fmt.Sprintf(ofTwoShards, "master", "", "slave a", "")+ghost)
+		if none, told := k.forgetGhosts(c), on.told(); told != want || none != (want == "") {
+			t.Errorf("%s: %t, told %q", ghost, none, told)
+		}
+	}
+}

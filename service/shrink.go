@@ -104,6 +104,11 @@ func (k *keeper) leaveBehind(c *cache, n *node) {
 	if !strings.Contains(line, "slave") && !leadsNothing(line) {
 		return
 	}
+	k.forgetMember(c, line)
+}
+
+// forgetMember has the cluster forget the member of a line of CLUSTER NODES.
+func (k *keeper) forgetMember(c *cache, line string) {
 	id, _, _ := strings.Cut(line, " ")
 	for _, sh := range c.Shards {
 		for _, other := range sh.staying() {
@@ -112,6 +117,20 @@ func (k *keeper) leaveBehind(c *cache, n *node) {
 			}
 		}
 	}
+}
+
+// forgetGhosts removes the members that nodes were before they were rebuilt on another host: the cluster keeps them as
+// failed ones without an address. true: there are none.
+func (k *keeper) forgetGhosts(c *cache) (none bool) {
+	view := k.view(c)
+	none = view != ""
+	for line := range strings.Lines(view) {
+		if strings.Contains(line, "noaddr") && (strings.Contains(line, "slave") || leadsNothing(line)) {
+			k.forgetMember(c, line)
+			none = false
+		}
+	}
+	return none
 }
 
 // belongs tells whether the cluster has a node. A service that was killed may have taken it out, and have had no time to record that.

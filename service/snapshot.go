@@ -17,6 +17,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core/vfs"
 	"github.com/cachesrv/cachesrv/core/vfs/crypt"
+	"github.com/cachesrv/cachesrv/engine"
 )
 
 const (
@@ -92,7 +93,11 @@ func (s *Service) save(r *snapshot) error {
 	sizes, ends := map[string]int64{}, map[string]string{}
 	var err error
 	for _, sh := range r.Of.Shards {
-		if sizes[sh.ID], err = s.saveShard(r, sh.ID); err != nil {
+		err = engine.Catch("snapshot "+r.Name, s.log, func() (err error) {
+			sizes[sh.ID], err = s.saveShard(r, sh.ID)
+			return err
+		})
+		if err != nil {
 			break
 		}
 		ends[sh.ID] = endOfFile(s.fileOf(r.Name, sh.ID))

@@ -62,3 +62,13 @@ func (k *keeper) swap(c *cache, sh *shard, first, m *member) {
 		k.promote(c, sh, m)
 	}
 }
+
+// allFenceable reports whether every server of a memcached can be given a lease. Older ones refuse the setting.
+func (k *keeper) allFenceable() bool {
+	for _, m := range k.members {
+		if !m.now.fenceable {
+			return false
+		}
+	}
+	return true
+}

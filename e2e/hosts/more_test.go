@@ -178,7 +178,7 @@ func TestPowerCut(t *testing.T) {
 	w := hosts[0].wide("wide", 1, 2)
 	front := g.Shards[0].Primary
 	hosts[0].write(front, "kettle", "39")
-	hosts[0].write(w.Front, "kettle", "39")
+	hosts[0].write(w.Primary().Endpoint, "kettle", "39") // the configuration endpoint may lead to a replica
 	for _, n := range g.Shards[0].Members {
 		hosts[1].reads(n.Endpoint, "kettle", "39")
 	}
