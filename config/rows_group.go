@@ -22,7 +22,7 @@ func groupRows() []Row {
 		works("masterauth-alternate", Password(), "", "A second password that a replica tries when its primary refuses `masterauth`, so that replication continues while servers are restarted with a new password.").hidden(),
 		works("config-watch", Bool(), "no", "Reload the configuration, as SIGHUP does, within two seconds of a change of the configuration file. Included files are not watched. The Helm chart uses it to update `cluster-nodes` without a restart.").fixed().both(),
 		works("replication-durability", Enum("async", "sync"), "async", "When the primary of a group answers a write: at once (async), or when every replica that could take over has it too (sync), so that a failover loses no acknowledged write.").both(),
-		works("lease-file", Text("path", nil), "", "File that says until when this server may take writes as a primary. `cachesrv service` writes it if it has several hosts."),
+		works("lease-file", Text("path", nil), "", "File that says until when this server may take writes as a primary. `cachesrv service` writes it if it has several hosts.").both(),
 		works("group-arbiter", Bool(), "no", "Only vote in the group, and hold no data, as `cachesrv arbiter` does.").fixed(),
 	}
 }

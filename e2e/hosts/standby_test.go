@@ -68,6 +68,9 @@ func TestLostMemcached(t *testing.T) {
 		})
 	}
 	t.Logf("the standby answered %s after the cable was pulled", time.Since(begin).Round(time.Millisecond))
+	if got := lost.item(at, "set a 0 0 1\r\n2\r\n"); got == "STORED" {
+		t.Error("the lost primary takes writes")
+	}
 	lost.Plug()
 	harness.Eventually(t, harness.Patience, "the host that is back has the item", func() (bool, string) {
 		got := lost.item(at, "get a\r\n")

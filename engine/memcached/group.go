@@ -23,6 +23,8 @@ type membership struct {
 	e  *Engine
 	on bool
 
+	bounded atomic.Bool // see followLeaseFile
+
 	waits   durability
 	own     atomic.Bool            // the items are this server's, if it has a lease
 	primary atomic.Pointer[string] // where clients are served, "" if nobody knows
@@ -51,6 +53,8 @@ func (g *membership) init(e *Engine) error {
 			}
 		})
 	}
+	g.followLeaseFile(e.conf.Get("lease-file"))
+	e.conf.OnChange("lease-file", g.followLeaseFile)
 	return g.waits.init(g)
 }
 
@@ -209,7 +213,7 @@ func (x *call) mayServe(items bool) bool {
 			return false
 		}
 	}
-	if items && g.on && !g.serves() {
+	if items && (g.on && !g.serves() || g.expired()) {
 		text := "this server is not the primary of its group"
 		if at := *g.primary.Load(); at != "" && !g.own.Load() {
 			text += ": that is " + at
@@ -238,5 +242,5 @@ func (x *call) notServed(text string) {
 func (x *call) outlived() bool {
 	served := x.served
 	x.served = false
-	return served && x.e.group.on && !x.e.group.serves()
+	return served && (x.e.group.on && !x.e.group.serves() || x.e.group.expired())
 }

@@ -12,7 +12,7 @@ import (
 func (s *session) order(word string, rest [][]byte) (reply string) {
 	switch {
 	case word == "INFO":
-		text := fmt.Sprintf("config_loads:%d\r\n%s", s.e.conf.Loads(), s.e.standing())
+		text := fmt.Sprintf("config_loads:%d\r\nlease_supported:1\r\n%s", s.e.conf.Loads(), s.e.standing())
 		return fmt.Sprintf("$%d\r\n%s", len(text), text)
 	case len(rest) != 2:
 		return "-ERR wrong number of arguments"

@@ -178,6 +178,9 @@ func (f *follower) figures() *primaryFigures {
 	if p.fault = f.fault(); p.fault == "" {
 		p.priority = f.e.settings.Int("replica-priority")
 	}
+	if f.e.stopping.begun() { // what it applies from now on may miss its last snapshot
+		p.priority = 0
+	}
 	return p
 }
 

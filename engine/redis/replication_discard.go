@@ -23,7 +23,9 @@ const (
 
 // managed reports whether a group, a cluster or the service chooses this server's primary. No operator has then asked
 // for the data to be replaced.
-func (f *follower) managed() bool { return f.e.group.on || f.e.group.leases.Load() }
+func (f *follower) managed() bool {
+	return f.e.group.on || f.e.group.leases.Load() || f.e.settings.Get("sockets-from") != ""
+}
 
 // saveUnique saves the data to a file unless the primary is known to have all of it. After an error the data must not
 // be replaced, and the replica reports a fault. The caller must not hold the store or follower.step.

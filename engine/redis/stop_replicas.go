@@ -56,3 +56,10 @@ func (r *replicas) reach(ctx context.Context, end uint64) {
 		}
 	}
 }
+
+// begun reports that the server is shutting down.
+func (s *stopping) begun() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.cancel != nil
+}
