@@ -49,10 +49,10 @@ var (
 	errUnknown   = errors.New("there is no such node")
 	errSlotRange = errors.New("there are no such slots")
 	errOwnPeer   = errors.New("both nodes are in the same shard")
-	errBusySlot  = errors.New("a move has this slot: cancel it, or wait for its end")
+	errBusySlot  = errors.New("the slot is being migrated: cancel the migration, or wait for it to finish")
 	errServes    = errors.New("the node serves slots: move them away first")
 	errNoLead    = errors.New("the shard has no primary yet: try again")
-	errLiveOwner = errors.New("the node serves slots and answers: move them away first")
+	errLiveOwner = errors.New("the node is running and serves slots: move them away first")
 
 	// ErrSo is no failure: somebody else has asked for the same before.
 	ErrSo = errors.New("it is so already")

@@ -33,13 +33,13 @@ const (
 const keptMoves = 100
 
 var (
-	errMoveOver   = errors.New("the move is over")
-	errMoveKnown  = errors.New("there is a move of that name")
-	errNoMove     = errors.New("there is no such move")
+	errMoveOver   = errors.New("the migration has ended")
+	errMoveKnown  = errors.New("a migration of that name exists")
+	errNoMove     = errors.New("there is no such migration")
 	errMoveOwner  = errors.New("the source does not serve all of these slots")
-	errMoveTarget = errors.New("the target is no other shard's primary")
-	errMoveBusy   = errors.New("another move, or SETSLOT, has one of these slots")
-	errMoveNone   = errors.New("a move needs slots")
+	errMoveTarget = errors.New("the target is not the primary of another shard")
+	errMoveBusy   = errors.New("one of these slots is already being migrated")
+	errMoveNone   = errors.New("a migration needs at least one slot")
 )
 
 // Move gives one by its id, nil if there is none.

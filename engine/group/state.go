@@ -106,11 +106,11 @@ var (
 	errLate      = errors.New("the group has changed meanwhile")
 	errUnknown   = errors.New("there is no such member")
 	errArbiter   = errors.New("an arbiter has no data")
-	errOutOfStep = errors.New("the replica is not in step with the primary")
+	errOutOfStep = errors.New("the replica is not in sync with the primary")
 	errNoChange  = errors.New("it is so already")
 
 	// ErrManySilent rejects an entry with Change.Silent. Logs of earlier releases may hold such entries.
-	ErrManySilent = errors.New("more than half of the servers do not answer: that is more likely the network's fault than theirs, so nobody is promoted")
+	ErrManySilent = errors.New("more than half of the servers do not respond, so no replica is promoted")
 )
 
 // Find gives a member, nil if there is none.
@@ -180,7 +180,7 @@ func (s *State) join(m Member) error {
 	m.InStep, m.Complete, m.Synced, m.Revision = false, false, 0, s.Version
 	for _, other := range s.Members {
 		if other.ID != m.ID && other.Address() != m.Address() && m.Engine != "" && other.Engine != "" && other.Engine != m.Engine {
-			return fmt.Errorf("the servers of this group are of the engine %s, not %s", other.Engine, m.Engine)
+			return fmt.Errorf("the servers of this group run the engine %s, not %s", other.Engine, m.Engine)
 		}
 	}
 	for _, other := range s.Members {

@@ -153,7 +153,7 @@ func (n *clusterNode) status() member.Status {
 	return member.Status{Code: "cluster-down", Reason: "some slots have no primary that responds, and cluster-require-full-coverage is yes; CLUSTER SHARDS shows which"}
 }
 
-var errClusterGroup = errors.New("a node of a cluster is in no group of that name: its shard is one by itself")
+var errClusterGroup = errors.New("group cannot be set on a node of a cluster: each shard fails over on its own")
 
 // options make the membership of a node. join: control ports of the cluster's nodes; none: it founds one, unless it is in one.
 func (n *clusterNode) options(join []string) (*member.Options, error) {

@@ -112,7 +112,7 @@ func (n *clusterNode) livesAt(host string) {
 		return
 	}
 	if err := n.saveHost(host); err != nil {
-		n.e.log.Warn("The address at which others find this node cannot be kept", "error", err)
+		n.e.log.Warn("Cannot store the address at which other nodes reach this one", "error", err)
 	}
 	m.Move(func(o *group.Member) { o.Host = host })
 }
@@ -125,7 +125,7 @@ func (n *clusterNode) moveHouse() {
 	}
 	o := &member.Options{Door: int(n.e.settings.Int("cluster-port"))}
 	if err := n.place(o); err != nil {
-		n.e.log.Error("The others are not told of another address", "error", err)
+		n.e.log.Error("Cannot announce the new address", "error", err)
 		return
 	}
 	m.Move(func(at *group.Member) {

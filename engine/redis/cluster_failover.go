@@ -20,9 +20,9 @@ const (
 )
 
 var (
-	errNoHeir    = errors.New("that is no replica of this node")
-	errSilent    = errors.New("the primary does not answer, and might still take writes")
-	errOtherHeir = errors.New("another replica is in step with the primary, and takes over by itself")
+	errNoHeir    = errors.New("that node is not a replica of this one")
+	errSilent    = errors.New("the primary does not respond, and may still accept writes")
+	errOtherHeir = errors.New("another replica is in sync with the primary, and will be promoted automatically")
 )
 
 // CLUSTER FAILOVER [FORCE | TAKEOVER]
@@ -64,7 +64,7 @@ func cmdCLUSTERFAILOVER(c *client) error {
 	}
 	if !c.e.data.Start("failover", func() {
 		if err := run(); err != nil {
-			c.e.log.Warn("This server does not take its primary's place", "reason", err)
+			c.e.log.Warn("CLUSTER FAILOVER has failed", "reason", err)
 		}
 	}) {
 		return errClosing

@@ -318,6 +318,6 @@ func (n *clusterNode) Handover(move string) error {
 // Fail calls a move off.
 func (n *clusterNode) Fail(move, reason string) {
 	if err := n.propose(&cluster.Change{Change: group.Change{Action: cluster.MoveFail, ID: move}, Reason: reason}, false); err != nil {
-		n.e.log.Debug("A move of slots was not called off", "move", move, "error", err)
+		n.e.log.Debug("Cannot cancel a slot migration", "move", move, "error", err)
 	}
 }

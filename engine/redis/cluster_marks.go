@@ -151,7 +151,7 @@ func (n *clusterNode) agree(slot int) {
 			continue
 		}
 		if err := n.propose(n.opening(o), true); err != nil {
-			n.e.log.Warn("A slot that SETSLOT has opened is closed again: the nodes cannot agree on it", "slot", slot, "error", err)
+			n.e.log.Warn("Closed a slot that SETSLOT had opened, because the change was not committed", "slot", slot, "error", err)
 			n.unmark(slot)
 		}
 	}

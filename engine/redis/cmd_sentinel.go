@@ -27,18 +27,18 @@ func sentinelCommands() []*command {
 		return &command{name: name, arity: arity, flags: ask, since: "2.8.4", syntax: syntax, cost: "O(N), N being the number of members", sum: sum, run: run}
 	}
 	const name = "master-name"
-	return []*command{{name: "sentinel", arity: -2, group: "sentinel", since: "2.8.4", cost: "That of the subcommand.", sum: "Tells about the group.", subs: []*command{
-		sub("ckquorum", 3, name, "Tells whether a new master could be chosen.", cmdSENTINELckquorum),
-		sub("failover", 3, name, "Has a replica take the master's place.", cmdSENTINELfailover),
-		sub("get-master-addr-by-name", 3, name, "Tells where the master is.", cmdSENTINELgetMaster),
+	return []*command{{name: "sentinel", arity: -2, group: "sentinel", since: "2.8.4", cost: "That of the subcommand.", sum: "Inspects and manages the group.", subs: []*command{
+		sub("ckquorum", 3, name, "Reports whether a failover is possible.", cmdSENTINELckquorum),
+		sub("failover", 3, name, "Starts a planned failover.", cmdSENTINELfailover),
+		sub("get-master-addr-by-name", 3, name, "Returns the address of the master.", cmdSENTINELgetMaster),
 		sub("help", 2, "", "Lists the subcommands.", cmdCLUSTERHELP),
 		sub("leave", 3, name, "Removes this member from the group, after a handover if it is the master.", cmdSENTINELleave),
 		sub("master", 3, name, "Describes the master.", cmdSENTINELmaster),
 		sub("masters", 2, "", "Describes the master, in a list.", cmdSENTINELmasters),
-		sub("myid", 2, "", "Tells the id of this member.", cmdSENTINELmyid),
+		sub("myid", 2, "", "Returns the id of this member.", cmdSENTINELmyid),
 		sub("replicas", 3, name, "Lists the replicas.", cmdSENTINELreplicas),
 		sub("slaves", 3, name, "Lists the replicas.", cmdSENTINELreplicas),
-		sub("reset", 3, name, "Forgets members that do not answer.", cmdSENTINELreset),
+		sub("reset", 3, name, "Removes members that do not respond.", cmdSENTINELreset),
 		sub("sentinels", 3, name, "Lists the other members.", cmdSENTINELsentinels),
 		sub("takeover", 3, name, "Makes this server the master, without a quorum if necessary. Writes that it lacks are lost.", cmdSENTINELtakeover),
 	}}}
@@ -47,7 +47,7 @@ func sentinelCommands() []*command {
 // By the word MASTERDOWN clients know that they should ask another member, or later.
 var (
 	errNoMaster  error = replyError("ERR No such master with that name")
-	errOutside   error = replyError("MASTERDOWN This member cannot reach enough others of its group to know its primary")
+	errOutside   error = replyError("MASTERDOWN This member cannot reach a quorum of its group")
 	errNoPrimary error = replyError("MASTERDOWN The group has no primary at the moment")
 )
 
@@ -182,7 +182,7 @@ func cmdSENTINELckquorum(c *client) error {
 	case s.Seats() < 3:
 		return replyError("NOQUORUM a group needs three members, of which one may be an arbiter, to survive the loss of one")
 	}
-	c.status(fmt.Sprintf("OK %d members vote, and enough of them can be reached", s.Seats()))
+	c.status(fmt.Sprintf("OK %d voters, and a quorum is reachable", s.Seats()))
 	return nil
 }
 
@@ -198,7 +198,7 @@ func cmdSENTINELreset(c *client) error {
 	}
 	if !c.e.data.Start("reset of the group", func() {
 		if err := m.Reset(); err != nil {
-			c.e.log.Warn("The group has not forgotten its silent members", "reason", err)
+			c.e.log.Warn("SENTINEL RESET has failed", "reason", err)
 		}
 	}) {
 		return errClosing

@@ -131,7 +131,7 @@ func (g *membership) Lead() {
 	g.led = true
 	if from := g.e.cluster.former(); from != nil {
 		if err := g.e.follower.follow(from, false); err != nil {
-			g.e.log.Error("This node cannot follow the server whose place it is to take", "error", err)
+			g.e.log.Error("Cannot replicate the server in cluster-takes-over", "error", err)
 		}
 		return
 	}

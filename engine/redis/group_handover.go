@@ -146,7 +146,7 @@ func cmdSENTINELfailover(c *client) error {
 	}
 	if !c.e.data.Start("failover", func() {
 		if err := m.AskHandOver(""); err != nil {
-			c.e.log.Warn("The primary has not handed its role over", "reason", err)
+			c.e.log.Warn("The planned failover has failed", "reason", err)
 		}
 	}) {
 		return errClosing

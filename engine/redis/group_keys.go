@@ -17,7 +17,7 @@ func (n *clusterNode) keys(o *member.Options) (*member.Keys, error) {
 	s := n.e.settings
 	keys, err := o.LiveKeys(s, n.e.certificates(), clusterSecret)
 	if err != nil && !s.Bool("tls-cluster") {
-		err = fmt.Errorf("%w. masterauth is such a secret, too: the same on all nodes", err)
+		err = fmt.Errorf("%w. masterauth also serves as the secret, if it is the same on all nodes", err)
 	}
 	return keys, err
 }

@@ -11,14 +11,14 @@ import (
 )
 
 // lateReply is why a connection is closed whose reply may not be true any more.
-const lateReply = "the server's lease in its group ended before it could answer"
+const lateReply = "the server's lease expired before it could reply"
 
 // synced tells whether replies wait for replicas.
 func (g *membership) synced() bool {
 	return g.on && g.durability.Int() != 0 && g.e.alert.Load()&alertReplica == 0
 }
 
-var errNoHeirs = errors.New("there are no replicas that could take over without a group")
+var errNoHeirs = errors.New("sync needs a group or a cluster, whose replicas can take over")
 
 // mayWait refuses a setting that would have no effect.
 func (g *membership) mayWait(get func(name string) string) (func(), error) {

@@ -11,7 +11,7 @@ var groupRows = []infoRow{
 	stat.Text("group_name", inGroup(func(g *membership) any { return g.e.settings.Get("group") })),
 	stat.Text("group_status", ofMember(func(g *membership) any { return g.status().Code })),
 	stat.Text("group_status_reason", ofMember(func(g *membership) any { return g.status().Reason })),
-	stat.Gauge("group_ready", "1 while this member does its part; otherwise group_status says why not.", "", ofMember(func(g *membership) any {
+	stat.Gauge("group_ready", "1 while this member is ready; otherwise group_status has the reason.", "", ofMember(func(g *membership) any {
 		return flagOf(g.status().Code == member.StatusOK)
 	})),
 	stat.Gauge("group_previous_secrets", "Secrets that are no longer configured but still accepted; 0 when a rotation has finished.", "", inGroup(func(g *membership) any {
@@ -20,35 +20,35 @@ var groupRows = []infoRow{
 		}
 		return nil
 	})),
-	stat.Gauge("group_term", "How many primaries the group has had, as far as this member knows.", "", inGroup(func(g *membership) any {
+	stat.Gauge("group_term", "Promotions in the group so far.", "", inGroup(func(g *membership) any {
 		if m := g.Present(); m != nil {
 			return m.State().Term
 		}
 		return nil
 	})),
-	stat.Gauge("group_in_touch", "1 while this member can reach enough others to know its primary.", "", inGroup(func(g *membership) any {
+	stat.Gauge("group_in_touch", "1 while this member is in contact with the Raft leader.", "", inGroup(func(g *membership) any {
 		m := g.Present()
 		return flagOf(m != nil && m.InTouch())
 	})),
-	stat.Gauge("group_decides", "1 while this member leads the decisions of the others.", "", inGroup(func(g *membership) any {
+	stat.Gauge("group_decides", "1 while this member is the Raft leader.", "", inGroup(func(g *membership) any {
 		m := g.Present()
 		return flagOf(m != nil && m.Leads())
 	})),
-	stat.Gauge("group_voters", "Members that decide together: more than half of them have to be there.", "", inGroup(func(g *membership) any {
+	stat.Gauge("group_voters", "Raft voters; a majority of them is the quorum.", "", inGroup(func(g *membership) any {
 		m := g.Present()
 		if m == nil {
 			return nil
 		}
 		return m.Voters()
 	})),
-	stat.Gauge("group_votes", "1 if this member is one of them.", "", inGroup(func(g *membership) any {
+	stat.Gauge("group_votes", "1 if this member is a Raft voter.", "", inGroup(func(g *membership) any {
 		m := g.Present()
 		return flagOf(m != nil && m.Votes())
 	})),
 	stat.Gauge("group_takes_writes", "1 while this server is the primary of its group, and has a lease.", "", inGroup(func(g *membership) any {
 		return flagOf(g.e.alert.Load()&alertReplica == 0 && g.Leased())
 	})),
-	stat.Gauge("group_heirs", "Replicas that could take over.", "", inGroup(func(g *membership) any {
+	stat.Gauge("group_heirs", "In-sync replicas.", "", inGroup(func(g *membership) any {
 		if g.Present() == nil {
 			return nil
 		}

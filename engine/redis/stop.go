@@ -67,7 +67,7 @@ func (e *Engine) PrepareStop(signal string) error {
 	err := e.prepareStop(w)
 	if err != nil {
 		e.log.Error(signal + " received but errors trying to shut down the server, check the logs for more information")
-		e.log.Error("To end it without its data: SHUTDOWN NOSAVE, or kill -9.")
+		e.log.Error("To stop it without saving: SHUTDOWN NOSAVE, or kill -9.")
 	}
 	return err
 }
@@ -77,7 +77,7 @@ func (e *Engine) PrepareStop(signal string) error {
 func (e *Engine) prepareStop(w stopWish) (err error) {
 	if w.safe && e.cluster.on && e.cluster.routes.Load().leads {
 		if !w.force {
-			e.log.Warn("This is a voting primary. The server goes on, since it is to stop only when that is safe.")
+			e.log.Warn("This is a voting primary. Not shutting down, because SAFE was requested.")
 			return errUnsafe
 		}
 		e.log.Warn("This is a voting primary. Shutting down may cause the cluster to go down. Exit anyway.")
@@ -169,13 +169,13 @@ func (e *Engine) saveForEnd(ctx context.Context, w stopWish) error {
 		return nil
 	}
 	if e.data.Working() == persistence.SaveJob {
-		e.log.Warn("A snapshot is being saved. It is given up for the last one.")
+		e.log.Warn("Aborting the background save in favor of the final one.")
 		e.data.GiveUpSave()
 	}
 	e.log.Info("Saving the final RDB snapshot before exiting.")
 	err := e.data.Save(ctx)
 	if err != nil && w.force {
-		e.log.Error("Error trying to save the DB. The server stops all the same, as it was told to.")
+		e.log.Error("Error trying to save the DB. Exiting anyway, because FORCE was requested.")
 	} else if err != nil {
 		e.log.Error("Error trying to save the DB, can't exit.")
 	}
@@ -219,7 +219,7 @@ func (e *Engine) inHaste(f func()) {
 		case <-look.C:
 			if silent, call := e.data.Unanswered(); silent > patience {
 				e.stopping.left.Store(true)
-				e.log.Error("the disk does not answer, and the server ends without it, as it was told to", "call", call, "for", silent.Round(time.Second).String())
+				e.log.Error("The disk does not respond. Exiting anyway, because FORCE was requested", "call", call, "for", silent.Round(time.Second).String())
 				return
 			}
 		}

@@ -156,6 +156,7 @@ func (m *Member) answer(q *request) *reply {
 	return &reply{}
 }
 
+// Members compare the texts of errNoLeader and errTwin, also across releases.
 var errNoLeader = errors.New("more than half of the members that vote cannot be reached, or they are choosing their leader")
 
 // Undecided tells whether a change has failed only since nobody leads the consensus at the moment, or the lead changes. It comes as text from other members.
@@ -296,7 +297,7 @@ func (m *Member) join(pause time.Duration) {
 		m.rest(pause)
 		return
 	}
-	for begin := m.clock(); !m.joined() && m.clock()-begin < longTick; {
+	for begin := m.clock(); !m.joined() && m.clock()-begin < longTick && !m.closing(); {
 		m.rest(fastTick)
 	}
 }
@@ -325,7 +326,7 @@ func (m *Member) enter(entry []byte, from string) (found string, err error) {
 					found = from
 				}
 			}
-			return found, fmt.Errorf("other members cannot reach it at %s (replica-announce-ip, or in a cluster cluster-announce-ip, says where it is): %w", at, err)
+			return found, fmt.Errorf("other members cannot reach it at %s (set replica-announce-ip, or cluster-announce-ip in a cluster): %w", at, err)
 		}
 		_ = conn.Close()
 		if err := m.twin(&c.Member); err != nil {
@@ -361,7 +362,7 @@ func (m *Member) twin(o *group.Member) error {
 	if responds, _ := m.probe(old); !responds {
 		return nil
 	}
-	return fmt.Errorf("%w, at %s: stop one of them, or have this one begin anew without the files that it has in dir", errTwin, old.Address())
+	return fmt.Errorf("%w, at %s: stop one of them, or start this one with an empty dir", errTwin, old.Address())
 }
 
 // Propose brings an entry into the log, wherever the leader of the consensus is. When it returns, this member's server obeys what is agreed by then. everywhere: all
@@ -402,7 +403,7 @@ func (m *Member) catchUp() {
 			answers(o.ID)
 		}
 	}
-	for begin := time.Now(); err == nil && time.Since(begin) < 5*patience; m.rest(fastTick) {
+	for begin := time.Now(); err == nil && time.Since(begin) < 5*patience && !m.closing(); m.rest(fastTick) {
 		m.mu.Lock()
 		if m.agreed.(Census).Changes() >= r.Agreed {
 			m.behind = false
@@ -499,7 +500,7 @@ func (m *Member) Ask(address string, question, answer any, patience time.Duratio
 	return json.Unmarshal(r.Answer, answer)
 }
 
-var errFounding = errors.New("the group is being founded")
+var errFounding = errors.New("the group is still being created")
 
 // say writes a reason to the log, but not again and again.
 func (m *Member) say(what string, why error) {

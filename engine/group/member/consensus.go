@@ -50,11 +50,11 @@ func openConsensus(m *Member, f *files) (*consensus, error) {
 	wire := newWire(m)
 	known, err := raft.HasExistingState(f, f, f.snapshots)
 	if err == nil && !known && len(m.o.Join) == 0 && m.generation == "" {
-		m.log.Info("This member founds its group", "group", m.o.Group)
+		m.log.Info("Creating a new group", "group", m.o.Group)
 		err = raft.BootstrapCluster(c, f, f, f.snapshots, wire, raft.Configuration{Servers: []raft.Server{{ID: c.LocalID, Address: wire.LocalAddr()}}})
 	}
 	if err == nil && known && m.o.Alone {
-		m.log.Warn("This member goes on without those that decided before")
+		m.log.Warn("Recovering the Raft log with this member as the only voter")
 		err = raft.RecoverCluster(c, &machine{state: m.agreed, learn: func(Agreement, uint64) {}}, f, f, f.snapshots, wire, onlyVoter(m.id, wire.LocalAddr(), f.recall(m.agreed)))
 	}
 	if err != nil {
@@ -63,7 +63,7 @@ func openConsensus(m *Member, f *files) (*consensus, error) {
 	entries := &watched{LogStore: f, most: mostHang, log: m.log}
 	r, err := raft.NewRaft(c, &machine{state: m.agreed, learn: m.learn}, entries, f, f.snapshots, wire)
 	if err != nil {
-		return nil, fmt.Errorf("the group's log: %w", err)
+		return nil, fmt.Errorf("the Raft log: %w", err)
 	}
 	wire.raft.Store(r)
 	r.RegisterObserver(raft.NewObserver(m.silence, false, func(o *raft.Observation) bool {
@@ -100,7 +100,7 @@ func (c *consensus) pace(leads bool) {
 	}
 	r.ElectionTimeout = r.HeartbeatTimeout
 	if err := c.raft.ReloadConfig(r); err != nil {
-		c.m.log.Debug("The signs of life cannot be spaced", "error", err)
+		c.m.log.Debug("Cannot change the Raft heartbeat interval", "error", err)
 		return
 	}
 	if c.slow = leads; leads && c.await(c.raft.Barrier(2*patience)) == nil { // what the leader before has begun is certain,
@@ -167,14 +167,14 @@ func (c *consensus) close() {
 	engine.Go("end of the consensus", c.m.log, func() {
 		defer close(done)
 		if err := c.raft.Shutdown().Error(); err != nil {
-			c.m.log.Warn("The consensus has not ended well", "error", err)
+			c.m.log.Warn("Raft did not shut down cleanly", "error", err)
 		}
 		_ = c.files.Close()
 	})
 	select {
 	case <-done:
 	case <-time.After(mostHang):
-		c.m.log.Error("This member ends without its disk, which does not answer")
+		c.m.log.Error("Exiting without closing the Raft log, because the disk does not respond")
 	}
 }
 

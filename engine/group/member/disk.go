@@ -114,7 +114,7 @@ func openStore(dir, former string, log hclog.Logger) (*raftboltdb.BoltStore, err
 	if former != "" {
 		store, err := open(former, time.Nanosecond)
 		if err == nil {
-			log.Info("This member was at another port before, and brings what it knows of its group along", "from", former, "to", dir)
+			log.Info("The port has changed; moving the Raft log", "from", former, "to", dir)
 			if err := os.Rename(former, dir); err != nil {
 				return nil, errors.Join(err, store.Close())
 			}

@@ -112,7 +112,7 @@ func openDoor(m *Member) (*door, error) {
 		l, err := m.o.System.Listen(network, net.JoinHostPort(host, strconv.Itoa(d.port)))
 		if err != nil && !optional {
 			d.close()
-			return nil, fmt.Errorf("the group's control port (that of clients and 10000): %w", err)
+			return nil, fmt.Errorf("the group's control port (the client port plus 10000): %w", err)
 		}
 		if last = err; err == nil {
 			d.lists = append(d.lists, l)
@@ -182,7 +182,7 @@ func (d *door) greet(raw net.Conn) {
 	conn := tls.Server(raw, m.o.Keys.Accept)
 	var g greeting
 	if err := read(conn, &g); err != nil {
-		m.log.Debug("Somebody was not let in at the control port", "from", raw.RemoteAddr().String(), "error", err)
+		m.log.Debug("Rejected a connection to the control port", "from", raw.RemoteAddr().String(), "error", err)
 		d.end(raw)
 		return
 	}
@@ -212,7 +212,7 @@ func (d *door) greet(raw net.Conn) {
 	switch {
 	case g.Raft:
 		if err := m.consensus.wire.serve(conn); !errors.Is(err, io.EOF) {
-			m.log.Debug("A connection of the consensus has ended", "member", g.From, "error", err)
+			m.log.Debug("A Raft connection was closed", "member", g.From, "error", err)
 		}
 	case g.Cast:
 		m.hear(conn)

@@ -53,7 +53,7 @@ func openFiles(disk Disk, dir, begin string, log hclog.Logger, alone <-chan stru
 		return nil, fmt.Errorf("%s: %w", dir, err)
 	}
 	if err := f.reserve(); err != nil {
-		log.Warn("There is little room for what the group decides", "error", err)
+		log.Warn("Cannot reserve disk space for the Raft log; free disk space", "error", err)
 	}
 	return f, nil
 }
@@ -113,7 +113,7 @@ func (f *files) StoreLogs(entries []*raft.Log) error {
 		f.writes()
 		_ = f.reserve() // while there is some, a full disk is no concern of the group's
 	} else if !f.refused.Swap(true) {
-		f.log.Error("This member cannot write down what its group decides, and leaves that to the others until it can", "error", err)
+		f.log.Error("Cannot write the Raft log; this member does not vote until the disk takes writes again", "error", err)
 	}
 	return err
 }
@@ -121,7 +121,7 @@ func (f *files) StoreLogs(entries []*raft.Log) error {
 // writes takes note that the disk takes the log.
 func (f *files) writes() {
 	if f.refused.Swap(false) {
-		f.log.Info("This member takes part in its group's decisions again")
+		f.log.Info("The Raft log is writable again")
 	}
 }
 
@@ -145,7 +145,7 @@ func (f *files) insist(set func() error) error {
 			return nil
 		}
 		if !told {
-			f.log.Error("This member cannot vote in its group until its disk takes writes", "error", err)
+			f.log.Error("Cannot store a Raft vote; this member does not vote until the disk takes writes again", "error", err)
 		}
 		select {
 		case <-time.After(time.Second):

@@ -15,7 +15,7 @@ import (
 var (
 	errNoReplica = errors.New("no in-sync replica can be promoted")
 	errNotLead   = errors.New("this server is not the primary of its group")
-	errStays     = errors.New("the group has not agreed, so this server stays the primary")
+	errStays     = errors.New("the handover was not committed, so this server stays the primary")
 )
 
 // HandOver has a replica take the primary's place that has all data: a certain one, or the first ("") that does. The caller lets nobody change anything meanwhile.
@@ -50,7 +50,7 @@ func (m *Member) HandOver(to string, patience time.Duration) error {
 		case !fit:
 			return errNoReplica
 		case time.Since(begin) > patience:
-			return fmt.Errorf("no replica has had all data within %v", patience)
+			return fmt.Errorf("no replica has caught up within %v", patience)
 		}
 		select {
 		case <-m.quit:

@@ -30,7 +30,7 @@ func (m *Member) reset() error {
 		if err := m.consensus.change(&group.Change{Action: group.Forget, ID: id}); err != nil {
 			return err
 		}
-		m.log.Warn("The group has forgotten a member that does not answer", "member", s.Find(id).Address())
+		m.log.Warn("Removed a member that does not respond", "member", s.Find(id).Address())
 	}
 	return nil
 }
@@ -105,7 +105,7 @@ func (m *Member) arrange() {
 		voters, stepped, err := m.consensus.arrange(a)
 		switch {
 		case err != nil:
-			m.log.Debug("The members that vote cannot be changed now", "error", err)
+			m.log.Debug("Cannot change the voters now", "error", err)
 		case stepped:
 			wake(m.seats) // there may be more to do
 		default:
@@ -145,9 +145,9 @@ func (m *Member) lookAgain(a Agreement) {
 			if responds, _ := m.probe(o); !responds {
 				return
 			}
-			m.log.Info("A member answers again", "member", o.Address())
+			m.log.Info("A member responds again", "member", o.Address())
 			if err := m.Propose(a.(Census).Answers(id, true), false); err != nil {
-				m.log.Debug("A change has not come about", "error", err) // it will be proposed again
+				m.log.Debug("A Raft entry was not committed", "error", err) // it will be proposed again
 			}
 		})
 	}
@@ -157,7 +157,7 @@ func (m *Member) lookAgain(a Agreement) {
 func (m *Member) background(entry any) {
 	m.start("change", func() {
 		if err := m.Propose(entry, false); err != nil {
-			m.log.Debug("A change has not come about", "error", err)
+			m.log.Debug("A Raft entry was not committed", "error", err)
 		}
 	})
 }

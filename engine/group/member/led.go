@@ -20,7 +20,7 @@ type led struct {
 	before time.Time // the same of all leaders before it
 }
 
-var errDeposed = errors.New("another member has begun to lead")
+var errDeposed = errors.New("another member is the Raft leader")
 
 // acknowledge takes note of an acknowledgement before it is given. false: there is a newer leader, who may have been told already that there will be none.
 func (l *led) acknowledge(term uint64, at time.Time) bool {

@@ -318,7 +318,7 @@ func (m *Member) Leave(tell func() error, most time.Duration) error {
 		if m.consensus.accompanied() || !m.consensus.leads() && m.MostAnswer() { // they may be choosing who leads, which takes long on a busy machine
 			last = time.Now()
 		}
-		if time.Since(last) >= most || time.Since(begin) >= 5*most {
+		if m.closing() || time.Since(last) >= most || time.Since(begin) >= 5*most {
 			break
 		}
 	}
@@ -475,7 +475,7 @@ func (m *Member) propose(c *group.Change) {
 	}
 	m.once(string(c.Action)+" "+c.ID, func() {
 		if _, err := m.toLeader(&request{Entry: text}); err != nil {
-			m.log.Debug("A change of the group has not come about", "change", c.Action, "member", c.ID, "error", err)
+			m.log.Debug("A change of the group was not committed", "change", c.Action, "member", c.ID, "error", err)
 		}
 	})
 }

@@ -16,9 +16,9 @@ import (
 )
 
 // ErrNoPort says that a member cannot be reached.
-var ErrNoPort = errors.New("a member needs a port of its own")
+var ErrNoPort = errors.New("a member of a group needs a TCP port")
 
-var errNoSecret = errors.New("bind lets other machines in: the members need group-secret, or a certificate and the authority that signs theirs, to know each other")
+var errNoSecret = errors.New("bind admits other hosts, so the members need group-secret, or a certificate and its CA, to authenticate each other")
 
 // FromSettings makes the options of a member whose clients come to a port; what is about the server the caller adds. files are the certificates that the server has, if any.
 func FromSettings(s *config.Settings, port int, files certs.Files, log hclog.Logger) (*Options, error) {

@@ -57,7 +57,7 @@ func (m *Member) tellSilent(s *silences) {
 	}
 	for _, id := range s.over(m.o.Patience(), func(id string) time.Time { return m.consensus.wire.confirmed(raft.ServerID(id)) }) {
 		if entry := m.Agreed().(Census).Answers(id, false); entry != nil {
-			m.log.Warn("A member does not answer", "member", id)
+			m.log.Warn("A member does not respond", "member", id)
 			m.background(entry)
 		}
 	}

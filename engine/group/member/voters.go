@@ -219,7 +219,7 @@ func (c *consensus) keepsUp(m *group.Member) bool {
 	}
 	defer conn.Close()
 	certain := c.raft.CommitIndex()
-	for begin := time.Now(); time.Since(begin) < patience; c.m.rest(fastTick) {
+	for begin := time.Now(); time.Since(begin) < patience && !c.m.closing(); c.m.rest(fastTick) {
 		if r, err := call(conn, &request{Log: true}, patience); err != nil || r.Index >= certain {
 			return err == nil
 		}
@@ -264,7 +264,7 @@ func (c *consensus) retire(a Agreement, voters []string) {
 			continue
 		}
 		if err := c.await(c.raft.LeadershipTransferToServer(raft.ServerID(m.ID), addressOf(m))); err != nil {
-			c.m.log.Debug("The lead of the consensus stays here", "error", err)
+			c.m.log.Debug("Cannot transfer Raft leadership", "error", err)
 		}
 		return
 	}

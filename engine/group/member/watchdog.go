@@ -25,7 +25,7 @@ type watched struct {
 	hangs atomic.Bool
 }
 
-var errHangs = errors.New("the disk does not answer")
+var errHangs = errors.New("the disk does not respond")
 
 func (w *watched) StoreLog(entry *raft.Log) error { return w.StoreLogs([]*raft.Log{entry}) }
 
@@ -45,7 +45,7 @@ func (w *watched) StoreLogs(entries []*raft.Log) error {
 		if err == nil {
 			err = w.DeleteRange(entries[0].Index, entries[len(entries)-1].Index)
 		}
-		w.log.Info("The disk answers again: this member takes part in its group's decisions", "error", err)
+		w.log.Info("The disk responds again; this member votes again", "error", err)
 		w.hangs.Store(false)
 	})
 	patience := time.NewTimer(w.most)
@@ -59,6 +59,6 @@ func (w *watched) StoreLogs(entries []*raft.Log) error {
 		return <-done
 	}
 	w.hangs.Store(true)
-	w.log.Error("The disk does not answer: this member leaves its group's decisions to the others until it does", "patience", w.most.String())
+	w.log.Error("The disk does not respond; this member does not vote until it does", "patience", w.most.String())
 	return errHangs
 }
