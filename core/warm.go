@@ -331,7 +331,7 @@ func (s *Store) loadSpace(r *ledger.Reader, db, place int) {
 
 // each is arena.Each over the store's own way to start goroutines. They are not among those that Keep waits for.
 func (s *Store) each(n int, f func(i int)) {
-	var next atomic.Int64
+	var next, done atomic.Int64
 	var all sync.WaitGroup
 	for range min(runtime.GOMAXPROCS(0), n) {
 		all.Add(1)
@@ -339,8 +339,11 @@ func (s *Store) each(n int, f func(i int)) {
 			defer all.Done()
 			for i := int(next.Add(1)) - 1; i < n; i = int(next.Add(1)) - 1 {
 				f(i)
+				done.Add(1)
 			}
 		})
 	}
-	all.Wait()
+	if all.Wait(); done.Load() != int64(n) { // spawn recovers, and the pages would count as checked
+		panic("core: a checksum worker has panicked")
+	}
 }

@@ -38,6 +38,8 @@ func (m *Member) place() Place {
 	switch {
 	case m.stopping.Load():
 		p.Fault = "the server is stopping"
+	case m.panicked.Load():
+		p.Fault = panicked
 	case m.consensus.files.refused.Load(): // it would not learn that it is the primary
 		p.Fault = "the Raft log cannot be written; free disk space in " + m.o.Dir
 	}

@@ -135,6 +135,7 @@ type Member struct {
 	consensus *consensus
 
 	refused  atomic.Bool // another process is this member: this one must not vote in its name
+	panicked atomic.Bool // see start
 	stopping atomic.Bool // see Stopping
 	met      met
 	calls    pool[net.Conn]
@@ -258,12 +259,15 @@ func (m *Member) closing() bool {
 	}
 }
 
-// start runs f until it ends, which it has to do after Close.
+// start runs f until it ends, which it has to do after Close. After a panic a part of the member is missing, so it
+// reports a fault from then on.
 func (m *Member) start(name string, f func()) {
 	m.going.Add(1)
 	engine.Go(name, m.log, func() {
 		defer m.going.Done()
-		f()
+		if engine.Catch(name, m.log, func() error { f(); return nil }) != nil {
+			m.panicked.Store(true)
+		}
 	})
 }
 

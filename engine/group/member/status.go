@@ -46,6 +46,8 @@ type health struct {
 	logged Status
 }
 
+const panicked = "a background task has panicked; restart this server"
+
 // settle is how long a status must last to be logged, and a Raft leader be missing for the quorum to count as lost.
 // Starts, elections and failovers take less.
 const settle = 4 * time.Second
@@ -75,6 +77,8 @@ func (m *Member) status() Status {
 	switch {
 	case m.stopping.Load():
 		return Status{StatusStopping, "the server is stopping"}
+	case m.panicked.Load():
+		return Status{StatusFault, panicked}
 	case !m.node.Joined() && IsAuthError(m.health.join):
 		return Status{StatusWrongSecret, fmt.Sprintf("the other members do not accept this one's secret or certificate (%v)", m.health.join)}
 	case !m.node.Joined() && m.health.join != nil && Undecided(m.health.join) && quorumLost && len(m.Others()) > 0:

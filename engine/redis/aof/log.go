@@ -58,6 +58,7 @@ type Log struct {
 	in      *changelog.Reader // what it has written is what the system has; read, and changed, under out
 	hooks   Hooks
 	policy  atomic.Int32
+	crashed atomic.Bool // see supervise
 	stamps  atomic.Bool // annotate times
 	hush    atomic.Bool // no syncs for now
 	most    uint64      // mostPending
@@ -160,15 +161,27 @@ func Open(changes *changelog.Log, file vfs.File, name string, size int64, policy
 		l.begun(name, l.in.Written())
 	}
 	l.goroutines.Add(2)
-	hooks.Spawn("aof syncer", func() {
-		defer l.goroutines.Done()
-		l.sync()
-	})
-	hooks.Spawn("aof writer", func() {
-		defer l.goroutines.Done()
-		l.writer()
-	})
+	hooks.Spawn("aof syncer", func() { l.supervise(l.sync) })
+	hooks.Spawn("aof writer", func() { l.supervise(l.writer) })
 	return l, nil
+}
+
+var errCrashed = errors.New("a background task of the append-only file has panicked; restart the server")
+
+// supervise runs one of the log's goroutines. If that panics, its locks may still be held and nothing reaches the disk
+// any more, so no later record is acknowledged.
+func (l *Log) supervise(run func()) {
+	defer l.goroutines.Done()
+	returned := false
+	defer func() {
+		if !returned {
+			l.crashed.Store(true)
+			l.hooks.Failed(errCrashed)
+			l.moved()
+		}
+	}()
+	run()
+	returned = true
 }
 
 // pending is how many bytes of the stream are not written.
@@ -188,6 +201,9 @@ func (l *Log) setSynced(pos uint64) {
 // Reach sees to it that what was recorded up to a position gets where the policy wants it, and tells whether it is there. It touches no file itself: any write may wait for the
 // disk, and who calls has others to serve.
 func (l *Log) Reach(pos uint64) Verdict {
+	if l.crashed.Load() && pos > l.synced.Load() {
+		return Lost
+	}
 	if l.reached(pos) {
 		return Pass
 	}

@@ -418,3 +418,17 @@ func BenchmarkCommand(b *testing.B) {
 	}
 	l.Close()
 }
+
+// After a panic of the syncer nothing reaches the disk, so nothing more may be acknowledged.
+func TestAPanicFailsTheLog(t *testing.T) {
+	b := newBench(t, EverySec)
+	defer b.log.Close()
+	b.log.goroutines.Add(1)
+	func() {
+		defer func() { _ = recover() }()
+		b.log.supervise(func() { panic("on purpose") })
+	}()
+	if verdict := b.log.Reach(b.log.Synced() + 1); verdict != Lost || b.failed.Load() != 1 {
+		t.Errorf("verdict %d, and %d failures reported", verdict, b.failed.Load())
+	}
+}
