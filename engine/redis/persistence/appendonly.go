@@ -25,11 +25,12 @@ import (
 // appendOnly belongs to the engine. A rewrite and all that changes the manifest are done by whoever has begun RewriteJob or TidyJob, or by the start before
 // anybody is served; mu guards what others read of it.
 type appendOnly struct {
-	e       *Engine
-	log     atomic.Pointer[aof.Log] // nil: off
-	wake    chan struct{}           // for keep
-	history *config.Value           // aof-history-seconds
-	resting atomic.Bool             // between Rest and its resume
+	e        *Engine
+	log      atomic.Pointer[aof.Log] // nil: off
+	wake     chan struct{}           // for keep
+	history  *config.Value           // aof-history-seconds
+	resting  atomic.Bool             // between Rest and its resume
+	starting sync.Mutex              // held while keep decides to begin a log and does so, and while resting is set
 
 	mu        sync.Mutex // guards what follows; taken before the log's and the change log's
 	manifest  *aof.Manifest

@@ -35,13 +35,18 @@ func (a *appendOnly) keep() {
 
 // look does what is due. Old files are removed at a tick only: every job that ends wakes keep, and one that could not remove them would begin anew at once.
 func (a *appendOnly) look(ticked bool) {
-	l, on := a.log.Load(), a.e.settings.Bool("appendonly") && !a.resting.Load()
+	a.starting.Lock()
+	on := a.e.settings.Bool("appendonly") && !a.resting.Load()
+	l := a.log.Load() // after resting: a full sync installs its log before it ends the rest
+	var err error
+	if on && l == nil {
+		err = a.turnOn()
+	}
+	a.starting.Unlock()
 	switch {
-	case on && l == nil:
-		if err := a.turnOn(); err != nil {
-			a.e.log.Error("The append-only file cannot be turned on. It is tried again", "error", err)
-			return
-		}
+	case err != nil:
+		a.e.log.Error("The append-only file cannot be turned on. It is tried again", "error", err)
+		return
 	case !on && l != nil:
 		a.turnOff()
 		return

@@ -11,7 +11,9 @@ import (
 // Rest ends the append-only file until resume is called, which has it begun anew with all data: its files stay as they are until then. The store must not be held.
 func (e *Engine) Rest() (resume func()) {
 	a := &e.aof
+	a.starting.Lock()
 	a.resting.Store(true)
+	a.starting.Unlock()
 	if a.log.Load() != nil {
 		a.turnOff()
 	}
