@@ -22,6 +22,7 @@ var pages = map[string][]string{
 	"docs/cluster.md":       {"\nhello\n", "  replica  "},
 	"docs/failover.md":      {"\nhello\n", "\nmaster\n"},
 	"docs/monitoring.md":    {"\nredis_up 1\n"},
+	"docs/operations.md":    {"\ngroup_status:no-quorum", "\nhello again\n"},
 	"docs/configuration.md": {": ok (engine redis)", "\n1073741824\n"},
 	"docs/backup.md":        {"\nhello\n"},
 	"docs/service.md":       {"\nhello\n"},
@@ -52,10 +53,6 @@ func TestPages(t *testing.T) {
 			}
 			c := newClone(t)
 			out := c.paste(t, script)
-			for tries := 2; tries > 0 && strings.Contains(out, "of its group at the moment"); tries-- { // the machine stood still for a second, and the group had to find a primary again
-				c = newClone(t)
-				out = c.paste(t, script)
-			}
 			for _, want := range wanted {
 				if !strings.Contains(out, want) {
 					t.Errorf("no %q", want)
