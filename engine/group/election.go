@@ -52,6 +52,8 @@ type Election struct {
 	term   uint64
 	since  time.Duration // of the first claim
 	claims map[string]received
+
+	starting time.Duration // until when a server that has not joined yet is expected to
 }
 
 type received struct {
@@ -80,6 +82,9 @@ func (e *Election) Claim(now time.Duration, c Claim) {
 	}
 	e.claims[c.ID] = received{c, now}
 }
+
+// Starting records that a server is running but has not joined yet. It may have more data than those that have.
+func (e *Election) Starting(now time.Duration) { e.starting = now + claimLife }
 
 func (e *Election) expire(now time.Duration) {
 	maps.DeleteFunc(e.claims, func(_ string, c received) bool { return now-c.at > claimLife })
@@ -156,7 +161,7 @@ func (e *Election) Decide(now time.Duration, s *State, seen *Sighting) Outcome {
 	switch {
 	case best.Passive:
 		return Outcome{Await: best.ID}
-	case now-e.since < b.patience(best):
+	case now-e.since < b.patience(best, now < e.starting):
 		return Outcome{}
 	}
 	return Outcome{Change: b.promotion(best)}
@@ -249,10 +254,10 @@ func (b *ballot) objection(c *Claim) string {
 		sightings = append(sightings, o.Seen)
 	}
 	for _, seen := range sightings {
-		if seen != nil && seen.Stop != nil && seen.Stop.Term == b.s.Term && !c.Position.Contains(&seen.Stop.Position) {
+		if seen != nil && seen.Stop.concerns(p, b.s.Term) && !c.Position.Contains(&seen.Stop.Position) {
 			return fmt.Sprintf("the primary %s was stopped with writes that no candidate has; waiting for it", p.name())
 		}
-		witnessed = witnessed || seen != nil
+		witnessed = witnessed || seen != nil && (seen.Boot == p.Boot || p.Boot == "")
 	}
 	if !witnessed && b.s.Level > 0 { // it may have been stopped last, when no member was left to notify
 		return fmt.Sprintf("the primary %s has not been seen since the other members started, and may have newer writes; waiting for it", p.name())
@@ -261,14 +266,14 @@ func (b *ballot) objection(c *Claim) string {
 }
 
 // patience is how long servers without a report are waited for before c is promoted.
-func (b *ballot) patience(c *Claim) time.Duration {
+func (b *ballot) patience(c *Claim, starting bool) time.Duration {
 	inSync := b.absent(func(m *Member) bool { return m.InStep }) != nil
 	other := b.absent(func(m *Member) bool { return m.ID != b.s.Primary }) != nil
 	replica := b.current(c) && c.ID != b.s.Last
 	switch {
 	case !other, replica && !inSync:
 		return 0
-	case replica, c.Stopped, b.s.Primary != "" && !inSync:
+	case replica, c.Stopped, b.s.Primary != "" && !inSync && !starting:
 		return awaitEqual
 	case inSync && b.s.Primary == "":
 		return awaitBest

@@ -42,8 +42,9 @@ func TestElection(t *testing.T) {
 		force   = func(c *Claim) { c.Force = true }
 		empty   = func(c *Claim) { c.HasData = false }
 		forked  = func(c *Claim) { c.Position.Forks = []Fork{{"h", 10}} }
-		met     = &Sighting{}
-		stopped = &Sighting{Stop: &Stop{Term: 3, Position: Position{History: "h", Offset: 20}}}
+		met     = &Sighting{Boot: "p"}
+		late    = &Sighting{Stop: &Stop{Term: 2, Boot: "p", Position: Position{History: "h", Offset: 20}}}
+		stopped = &Sighting{Boot: "p", Stop: &Stop{Term: 3, Position: Position{History: "h", Offset: 20}}}
 	)
 	for _, c := range []struct {
 		name      string
@@ -65,7 +66,9 @@ func TestElection(t *testing.T) {
 		{"the same in sync mode", false, "", met, []Claim{at("a", "h", 10, sync), at("b", "h", 10, sync)}, "blocked", ""},
 		{"the same, forced", false, "", nil, []Claim{at("a", "h", 10, sync, force), at("b", "h", 20, sync)}, "a", ""},
 		{"the primary was not seen since a cold start", false, "", nil, []Claim{at("a", "h", 10)}, "blocked", ""},
+		{"only its next process was", false, "", &Sighting{Boot: "p2"}, []Claim{at("a", "h", 10)}, "blocked", ""},
 		{"the primary was stopped with more", false, "a", stopped, []Claim{at("a", "h", 10)}, "blocked", ""},
+		{"it was stopped before its promotion was committed", false, "", late, []Claim{at("a", "h", 10)}, "blocked", ""},
 		{"the primary was stopped with as much", false, "", stopped, []Claim{at("a", "h", 20)}, "a", ""},
 		{"the primary has loaded an old snapshot", true, "", nil, []Claim{at("p", "h", 5), at("a", "h", 10)}, "a", ""},
 		{"one from before there were replicas", true, "", nil, []Claim{at("p", "", 0), at("a", "h", 10)}, "a", ""},
@@ -81,7 +84,7 @@ func TestElection(t *testing.T) {
 			s.Primary, s.Last = "", "p"
 		}
 		for i, id := range []string{"p", "a", "b"} {
-			s.Members = append(s.Members, Member{ID: id, Port: 1 + i, Revision: uint64(1 + i), InStep: strings.Contains(c.inSync, id), Synced: 3})
+			s.Members = append(s.Members, Member{ID: id, Boot: id, Port: 1 + i, Revision: uint64(1 + i), InStep: strings.Contains(c.inSync, id), Synced: 3})
 		}
 		if !s.Members[2].InStep {
 			s.Members[2].Synced = 2

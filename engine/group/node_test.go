@@ -144,12 +144,20 @@ func (w *world) act(p *process) {
 		}
 	}
 	if c, claims := p.node.Claims(now); claims && w.r.IntN(3) == 0 {
-		c.Priority, c.Position, c.Seen = 100, &Position{History: "h", Offset: uint64(w.r.IntN(3))}, &Sighting{}
+		c.Priority, c.Position, c.Seen = 100, &Position{History: "h", Offset: uint64(w.r.IntN(3))}, w.sighting()
 		w.send(p, nil, func() { w.leader.Claim(w.now, c) })
 	}
 	if p.node.Leads() && !w.calm && w.r.IntN(1000) == 0 {
 		w.propose(p, p.node.Yield(now, w.members[w.r.IntN(len(w.members))].id))
 	}
+}
+
+// sighting is that of the former primary, which every member has seen.
+func (w *world) sighting() *Sighting {
+	if p := w.state().Find(w.state().Former()); p != nil {
+		return &Sighting{Boot: p.Boot}
+	}
+	return nil
 }
 
 // requestGrant asks the Raft leader, whose clock is the world's.

@@ -30,15 +30,22 @@ func (p *Position) Contains(o *Position) bool {
 	return has(o.History) || slices.ContainsFunc(o.Forks, func(f Fork) bool { return f.Offset == o.Offset && has(f.History) })
 }
 
-// Stop is a primary's notice that it has stopped in an orderly way with its data on disk. Promoting a server with less
-// would lose writes in a planned operation.
+// Stop is a server's notice that it has stopped in an orderly way with its data on disk. If it is the primary,
+// promoting a server with less would lose writes in a planned operation.
 type Stop struct {
-	Term     uint64 // in which it was the primary
+	Term     uint64 // in which it stopped
+	Boot     string // its process, whose promotion may be committed only afterwards
 	Position Position
 }
 
-// Sighting is what a process knows first hand about another member: it has been connected to it, and so would have
-// received its Stop.
+// concerns reports whether the notice is about the data that m had as the primary of a term.
+func (s *Stop) concerns(m *Member, term uint64) bool {
+	return s != nil && (s.Term == term || s.Boot == m.Boot)
+}
+
+// Sighting is what a process knows first hand about another member: it has been connected to one of its processes, and
+// so would have received that one's Stop.
 type Sighting struct {
+	Boot string
 	Stop *Stop `json:",omitempty"`
 }

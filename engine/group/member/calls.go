@@ -52,6 +52,7 @@ type reply struct {
 	Renounced    uint64 `json:",omitempty"` // Beacon: see group.Node.Renounced
 
 	Report  *group.Claim  `json:",omitempty"`
+	Joining bool          `json:",omitempty"` // Report: the group does not know this process yet
 	Blocked string        `json:",omitempty"` // Claim: why the election cannot end
 	Lease   time.Duration `json:",omitempty"` // Grant
 

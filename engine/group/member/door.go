@@ -46,6 +46,7 @@ type greeting struct {
 	Cast     bool   `json:",omitempty"` // it carries messages to all members
 	Stream   string `json:",omitempty"` // it is for the server: see Options.Stream
 
+	Boot       string      `json:",omitempty"` // of From
 	Level      int         `json:",omitempty"` // see group.Level
 	Generation string      `json:",omitempty"` // see recover.go
 	Stop       *group.Stop `json:",omitempty"` // see Member.Stopped
@@ -188,7 +189,7 @@ func (d *door) greet(raw net.Conn) {
 	}
 	w := welcome{ID: m.id, Boot: m.boot, Error: m.refusal(&g), Generation: m.generation, Stop: m.stopNotice()}
 	if host, _, err := net.SplitHostPort(raw.RemoteAddr().String()); err == nil && g.Group == m.o.Group {
-		m.sighted(g.From, g.Stop)
+		m.sighted(g.From, g.Boot, g.Stop)
 		if at := net.JoinHostPort(host, strconv.Itoa(g.Door)); g.Generation > m.generation || m.isMistakenFounder(&g) {
 			m.supersede(g.Generation, at)
 		}
@@ -268,7 +269,8 @@ func (m *Member) dial(to, address string, raft bool, patience time.Duration) (ne
 }
 
 func (m *Member) connect(g *greeting, address string, patience time.Duration) (net.Conn, *welcome, error) {
-	g.From, g.Door, g.Level, g.Generation, g.Stop = m.id, m.door.port, group.Level, m.generation, m.stopNotice()
+	g.From, g.Boot, g.Door = m.id, m.boot, m.door.port
+	g.Level, g.Generation, g.Stop = group.Level, m.generation, m.stopNotice()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	raw, err := m.o.System.Dial(ctx, "", address)
@@ -288,7 +290,7 @@ func (m *Member) connect(g *greeting, address string, patience time.Duration) (n
 	if w.ID != "" { // also if it is not the one that was looked for
 		m.met.note(w.ID, address)
 		m.met.hear(w.Met)
-		m.sighted(w.ID, w.Stop)
+		m.sighted(w.ID, w.Boot, w.Stop)
 	}
 	if w.Error == errGeneration.Error() && w.Generation > m.generation {
 		m.supersede(w.Generation, address)

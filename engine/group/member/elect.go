@@ -52,7 +52,7 @@ func (m *Member) claim(c group.Claim) {
 func (m *Member) report(renounce uint64) *reply {
 	m.mu.Lock()
 	c, replica := m.node.Report()
-	r := &reply{Acknowledged: m.node.Leads()}
+	r := &reply{Acknowledged: m.node.Leads(), Joining: !m.node.Joined()}
 	if replica && renounce == c.Term {
 		m.node.Renounce(m.clock())
 		wake(m.due)
@@ -124,15 +124,19 @@ func (m *Member) elect(name string) {
 			return
 		}
 		m.mu.Unlock()
-		alive := false
+		var alive, starting bool
 		if time.Since(polled) > tick {
 			if p := s.Find(s.Primary); p != nil && !inSync { // the claimant alone may be cut off from it
 				missing = append(missing, *p)
 			}
-			alive, polled = m.poll(missing), time.Now()
+			alive, starting = m.poll(missing)
+			polled = time.Now()
 		}
 		out := group.Outcome{Blocked: "the primary is alive, but this replica cannot reach it"}
 		m.mu.Lock()
+		if starting {
+			e.Starting(m.clock())
+		}
 		if s = m.groupNamed(name); s != nil && !alive {
 			out = e.Decide(m.clock(), s, m.seen[s.Former()])
 		}
@@ -153,8 +157,8 @@ func (m *Member) elect(name string) {
 	}
 }
 
-// poll asks servers for their reports, and returns whether one of them is the primary.
-func (m *Member) poll(servers []group.Member) (primary bool) {
+// poll asks servers for their reports, and returns whether one of them is the primary, or is still joining.
+func (m *Member) poll(servers []group.Member) (primary, joining bool) {
 	replies, asked := make(chan *reply, len(servers)), 0
 	for _, o := range servers {
 		if m.once("report of "+o.ID, func() {
@@ -175,12 +179,12 @@ func (m *Member) poll(servers []group.Member) (primary bool) {
 	for range asked {
 		select {
 		case r := <-replies:
-			primary = primary || r.Acknowledged
+			primary, joining = primary || r.Acknowledged, joining || r.Joining
 		case <-late.C:
-			return primary
+			return primary, joining
 		}
 	}
-	return primary
+	return primary, joining
 }
 
 // askServer is ask for a member that may be this one.

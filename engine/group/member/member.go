@@ -127,7 +127,8 @@ type Member struct {
 	blocked   map[string]string          // as the Raft leader, by group: why its election cannot end
 	responded time.Time                  // when a replica that could become a successor last acknowledged a heartbeat
 	forced    time.Time                  // until when an operator's order to take over counts
-	stop      *group.Stop                // the last orderly stop of this member as the primary
+	stop      *group.Stop                // the last orderly stop of an earlier process as the primary
+	notice    *group.Stop                // see Stopped
 	seen      map[string]*group.Sighting // members that this process has been connected to
 	health    health
 

@@ -42,9 +42,9 @@ func (m *Member) Retire() {
 	}
 }
 
-// Stopped is called when the server's data is on disk and will not change any more. A primary records its position, and
-// notifies the members that may run the next election. They then wait for it rather than promote a replica with less.
-// The notice does not go through Raft, since the quorum may have been stopped first.
+// Stopped is called when the server's data is on disk and will not change any more. A primary, or a replica whose
+// promotion may be under way, notifies the members that may run the next election. They then wait for it rather than
+// promote a server with less. The notice does not go through Raft, since the quorum may have been stopped first.
 func (m *Member) Stopped() {
 	server, ok := m.o.Server.(Candidate)
 	if !ok {
@@ -53,20 +53,24 @@ func (m *Member) Stopped() {
 	position, _ := server.Position()
 	m.mu.Lock()
 	s, leads := m.node.State(), m.node.Leads()
-	stop := &group.Stop{Term: s.Term, Position: position}
-	if leads = leads && slices.ContainsFunc(s.Members, func(o group.Member) bool { return o.ID != m.id && !o.Arbiter }); leads {
-		m.stop = stop
+	stop := &group.Stop{Term: s.Term, Boot: m.boot, Position: position}
+	matters := (leads || m.node.Renounced() != 0 || m.node.Joined() && s.Find(m.id).InStep) &&
+		slices.ContainsFunc(s.Members, func(o group.Member) bool { return o.ID != m.id && !o.Arbiter })
+	if matters {
+		m.notice = stop
 	}
 	m.mu.Unlock()
-	if !leads {
+	if !matters {
 		return
 	}
-	text, err := json.Marshal(stop)
-	if err == nil {
-		err = m.consensus.files.Store.Set([]byte(keyStop), text)
-	}
-	if err != nil {
-		m.log.Warn("Cannot record the stop; the next start will wait for the replicas", "error", err)
+	if leads { // the next process then knows that it has every write of the term
+		text, err := json.Marshal(stop)
+		if err == nil {
+			err = m.consensus.files.Store.Set([]byte(keyStop), text)
+		}
+		if err != nil {
+			m.log.Warn("Cannot record the stop; the next start will wait for the replicas", "error", err)
+		}
 	}
 	var all sync.WaitGroup
 	notified := map[string]bool{m.id: true}
@@ -92,21 +96,22 @@ func (f *files) lastStop() *group.Stop {
 	return &stop
 }
 
-// stopNotice returns the last stop until this member knows of a later primary.
+// stopNotice returns this process's notice, or else the recorded one until this member knows of a later primary.
 func (m *Member) stopNotice() *group.Stop {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.stop == nil || m.node.State().Term > m.stop.Term {
-		return nil
+	if m.notice != nil || m.stop == nil || m.node.State().Term > m.stop.Term {
+		return m.notice
 	}
 	return m.stop
 }
 
 // sighted records a connection to a member, with the notice that it carried. A notice stays until a later one comes.
-func (m *Member) sighted(id string, stop *group.Stop) {
+func (m *Member) sighted(id, boot string, stop *group.Stop) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if stop != nil || m.seen[id] == nil {
-		m.seen[id] = &group.Sighting{Stop: stop}
+	if before := m.seen[id]; stop == nil && before != nil {
+		stop = before.Stop
 	}
+	m.seen[id] = &group.Sighting{Boot: boot, Stop: stop}
 }
