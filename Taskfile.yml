@@ -114,6 +114,16 @@ tasks:
         seq "${CACHESRV_SEED:-1}" 500 $((${CACHESRV_SEED:-1} + 19999)) |
         xargs -P "$(nproc)" -I % env CACHESRV_SEED=% CACHESRV_SCHEDULES=500 bin/simulation.test -test.v
 
+  campaign:upgrade:
+    desc: Rolling upgrades of a group and a cluster from release 6d62e048 under writes, in async and sync mode, followed by a failover
+    deps: [build]
+    cmds:
+      - |
+        released=$(mktemp -d) && trap 'rm -rf "$released"' EXIT
+        git archive 6d62e048 | tar -x -C "$released"
+        (cd "$released" && CGO_ENABLED=0 go build -pgo=off -o cachesrv-released ./cmd/cachesrv)
+        CACHESRV_RELEASED_BIN="$released/cachesrv-released" CACHESRV_BIN={{.BIN}} go test -tags=campaign -count=1 -p 1 -v -timeout 30m -run TestRollingUpgrade ./e2e/group ./e2e/cluster
+
   campaign:powercut:
     desc: A hundred thousand power cuts of the append-only file, a thousand restarts of the whole engine, every change of the disk failing once (CACHESRV_SEED begins elsewhere)
     cmds:
@@ -169,7 +179,7 @@ tasks:
       - test -z "$(gofmt -l .)" || { gofmt -l .; exit 1; }
       - go vet -pgo=off ./... # once for all tests, each stage of which would look at every dependency again
       - go vet -pgo=off -tags=arenadebug ./core/arena
-      - go vet -pgo=off -tags=measure,campaign ./e2e/replication ./e2e/hosts
+      - go vet -pgo=off -tags=measure,campaign ./e2e/replication ./e2e/hosts ./e2e/group ./e2e/cluster
       - go vet -pgo=off -tags=terraform ./e2e/service
 
   lint:new:
