@@ -76,6 +76,7 @@ func (m *Member) beaconTo(id string) {
 	t := time.NewTicker(pause)
 	defer t.Stop()
 	var followed time.Time // when it last had the stream
+	slow := false          // the last round trip took too long for a short lease
 	term := uint64(0)
 	before := uint64(0) // how long that was at the last beacon
 	need := uint64(0)   // what it must have to be in step
@@ -102,10 +103,10 @@ func (m *Member) beaconTo(id string) {
 		if conn != nil {
 			place := m.o.Server.Place()
 			m.mu.Lock()
-			b.Sent, b.Short, m.short = m.clock(), place.Sync, place.Sync
+			b.Sent, b.Short, m.sync = m.clock(), place.Sync && !slow, place.Sync
 			m.mu.Unlock()
 			r, err := call(conn, &request{Beacon: &b}, patience)
-			if err != nil {
+			if slow = m.clock()-b.Sent > group.ShortLease/4; err != nil {
 				_ = conn.Close()
 				conn = nil
 				m.unbind(id)

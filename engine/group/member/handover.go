@@ -23,7 +23,7 @@ func (m *Member) HandOver(to string, patience time.Duration) error {
 	for begin := time.Now(); ; m.rest(5 * time.Millisecond) {
 		m.mu.Lock()
 		b, leads := m.node.Beacon(m.clock())
-		b.Short = m.short
+		b.Short = m.sync
 		s := m.node.State()
 		m.mu.Unlock()
 		if !leads {

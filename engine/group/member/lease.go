@@ -44,7 +44,7 @@ func (m *Member) publish() {
 	}
 	m.o.Server.Need(needed)
 	fresh, until := m.leaseEnd(m.node.Fresh()), m.leaseEnd(m.node.Until())
-	if !m.short { // the server ignores the short lease, which may still be running after a change of the setting
+	if !m.sync { // the server ignores the short lease, which may still be running after a change of the setting
 		until = fresh
 	}
 	if s, ok := m.o.Server.(interface{ confirm(time.Time) }); ok {

@@ -122,7 +122,7 @@ type Member struct {
 	next      chan struct{}              // closed when obeyed has grown
 	said      string                     // the last reason why there is no failover, in the log
 	skew      time.Duration              // of the wall clock against the monotonic one, at the last look
-	short     bool                       // the last heartbeat sent was Short
+	sync      bool                       // Place.Sync at the last heartbeat
 	grants    grants                     // as the Raft leader
 	blocked   map[string]string          // as the Raft leader, by group: why its election cannot end
 	responded time.Time                  // when a replica that could become a successor last acknowledged a heartbeat
