@@ -276,9 +276,9 @@ func (n *node) stop() {
 		w.note("%s cannot stop (%v), and is killed", n, err)
 		n.kill(false)
 	}
+	p.close()
 	if n.live() == p && (w.persistence == "none" || p.disk.full.Load()) {
 		w.destroy(p)
 	}
-	p.close()
 	n.exit(p, false)
 }

@@ -68,9 +68,12 @@ func (w *world) chaos() (planned bool) {
 			active = slices.Delete(active, i, i+1)
 		}
 	}
-	if w.rand.IntN(4) == 0 {
+	switch w.rand.IntN(4) {
+	case 0:
 		time.Sleep(4 * time.Second)
 		w.checkStatus(6 * time.Second)
+	case 1, 2:
+		time.Sleep(w.between(time.Second, 4*time.Second))
 	}
 	w.rand.Shuffle(len(active), func(i, j int) { active[i], active[j] = active[j], active[i] })
 	for _, end := range active {
@@ -93,7 +96,7 @@ func (w *world) anyFault() undo {
 	case 7:
 		return w.partition([]*node{n}, drop, true, true)
 	case 8:
-		return w.partition([]*node{n}, reject, true, true)
+		return w.partition([]*node{n}, reject, w.rand.IntN(4) == 0, true) // a firewall on its host
 	case 9:
 		out := w.rand.IntN(2) == 0
 		return w.partition([]*node{n}, pick(w.rand, drop, reject), out, !out)
@@ -105,6 +108,9 @@ func (w *world) anyFault() undo {
 		return w.slowDown(n, 400*time.Millisecond)
 	case 13:
 		return w.fillDisk(n)
+	case 14:
+		w.stepClock(n)
+		return nothing
 	}
 	w.anyOperation(n)
 	return nothing

@@ -27,6 +27,7 @@ type rotation struct {
 	store raft.StableStore
 
 	onDisk     string          // the stored keys, to skip writes that change nothing
+	written    bool            // this member's store has been brought up to date once
 	saveFailed bool            // the error has been logged
 	set        *keySet         // the set that the next two fields refer to
 	confirmed  map[string]bool // members that have its primary secret
@@ -84,7 +85,7 @@ func (r *rotation) restore() error {
 // their previous secrets: this one could still restart with an old configuration and none of the new keys.
 func (r *rotation) save() *keySet {
 	set, err := r.ring.current()
-	if err == nil && !set.stored {
+	if err == nil && (!set.stored || !r.written) { // the keys may be those of a member whose directory was removed
 		if err = r.write(set); err == nil {
 			set, err = r.ring.current()
 		}
@@ -111,6 +112,7 @@ func (r *rotation) write(set *keySet) (err error) {
 		}
 		r.onDisk = string(text)
 	}
+	r.written = true
 	return r.ring.markStored(set)
 }
 
