@@ -40,7 +40,7 @@ func readNodes(text string) (nodes []*clusterNode, err error) {
 		if i := strings.LastIndexByte(at, ':'); i >= 0 { // an IPv6 address has no brackets here
 			host, port = at[:i], at[i+1:]
 		}
-		n := &clusterNode{id: words[0], address: net.JoinHostPort(host, port), control: control, self: strings.Contains(words[2], "myself"), primaryID: words[3], primary: strings.Contains(words[2], "master"), down: strings.Contains(words[2], "fail")}
+		n := &clusterNode{id: words[0], address: net.JoinHostPort(host, port), control: control, self: strings.Contains(words[2], "myself"), primaryID: words[3], primary: strings.Contains(words[2], "master"), down: slices.Contains(strings.Split(words[2], ","), "fail")}
 		if name, _, _ := strings.Cut(more, ","); name != "" {
 			n.name = net.JoinHostPort(name, port)
 		}

@@ -82,3 +82,12 @@ func TestBalance(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestOnlyTheFailFlagMeansDown(t *testing.T) {
+	for flags, want := range map[string]bool{"master,fail": true, "slave,fail,nofailover": true, "master,fail?": false, "slave,nofailover": false} {
+		nodes, err := readNodes("id 10.0.0.1:6379@16379 " + flags + " - 0 0 1 connected\n")
+		if err != nil || len(nodes) != 1 || nodes[0].down != want {
+			t.Errorf("%s: %+v, %v", flags, nodes, err)
+		}
+	}
+}
