@@ -173,6 +173,8 @@ func (s *clusterView) survey(members []*clusterMember) (startOver bool, err erro
 	switch {
 	case !startOver:
 		return false, nil
+	case keys != "" && !slices.ContainsFunc(members, func(l *clusterMember) bool { return len(l.known) > 1 }):
+		return false, fmt.Errorf("%s has data, and only an empty server can become part of a new cluster, unless the primaries already cover all slots (CLUSTER ADDSLOTSRANGE)", keys)
 	case keys != "":
 		return false, fmt.Errorf("%s is in a cluster already, and has data: cachesrv cluster add brings other servers into that", keys)
 	case whole != "":

@@ -232,7 +232,7 @@ func (s *clusterView) add(address, of string) error {
 	comes := !slices.ContainsFunc(s.nodes, func(n *clusterNode) bool { return n.id == l.self.id }) // else it has come before, and only its role was missing
 	if comes {
 		switch {
-		case len(l.known) > 1 || len(l.self.slots) > 0:
+		case len(l.known) > 1 || len(l.self.slots) > 0 && l.keys == 0: // a new node has the slots of its keys
 			return fmt.Errorf("%s is in another cluster already. CLUSTER RESET, sent to it, takes it out", address)
 		case l.keys > 0:
 			return fmt.Errorf("%s has data, and only an empty server can become part of a cluster", address)

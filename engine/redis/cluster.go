@@ -33,6 +33,8 @@ type clusterNode struct {
 
 	ownTimeout atomic.Int64 // see timeout
 
+	unreachable atomic.Pointer[unreachable] // see suspected; nil: there is none
+
 	changing sync.Mutex // held while the node leaves one cluster for another; taken outside of the store
 
 	mu    sync.Mutex // guards what follows
@@ -47,6 +49,9 @@ type clusterNode struct {
 	silent map[string]time.Time // nodes that do not answer, and since when this one has known that
 
 	recalled uint64 // version of the state that this node knew when it started again
+
+	starting bool       // the stored state has not been read yet
+	restored core.Slots // see claimLoaded
 
 	adoption adoption
 }
@@ -199,6 +204,10 @@ func (n *clusterNode) recall(id string, a member.Agreement) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.id, n.recalled = id, s.Version
+	if n.starting {
+		n.starting = false
+		n.claimLoaded(s)
+	}
 	if sh, _ := s.Find(id); sh == nil || len(s.Members()) == 1 {
 		return
 	}
@@ -268,8 +277,10 @@ func (n *clusterNode) lapsed() {
 
 // begins is for a node whose process has just started. It does not know yet who serves what, and hears of it at once if the others are there: until then clients wait.
 func (n *clusterNode) begins() {
+	n.e.data.StartLoop("probes of nodes", n.watchSuspects)
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	n.starting = true
 	n.awaitLease()
 }
 

@@ -37,10 +37,14 @@ func (c *client) nodeLine(b *strings.Builder, r *routes, sh *cluster.Shard, m *g
 			above = p.ID
 		}
 	}
-	link, down := "connected", r.state.IsDown(m.ID)
-	if down {
+	link := "connected"
+	asked, heard := c.e.cluster.lastHeard(m.ID)
+	if r.state.IsDown(m.ID) {
 		b.WriteString(",fail")
 		link = "disconnected"
+	} else if since, suspected := c.e.cluster.suspected(r, m.ID); suspected {
+		b.WriteString(",fail?")
+		link, asked, heard = "disconnected", since.UnixMilli(), min(heard, since.UnixMilli())
 	}
 	if m.Lost() {
 		b.WriteString(",noaddr")
@@ -48,7 +52,6 @@ func (c *client) nodeLine(b *strings.Builder, r *routes, sh *cluster.Shard, m *g
 	if m.Stays {
 		b.WriteString(",nofailover")
 	}
-	asked, heard := c.e.cluster.lastHeard(m.ID)
 	fmt.Fprintf(b, " %s %d %d %d %s", above, asked, heard, sh.Group.Term, link)
 	if sh.Leads(m.ID) {
 		if list := cluster.RangesOf(&sh.Slots); len(list) > 0 {
@@ -255,13 +258,19 @@ func (n *clusterNode) undecided() bool {
 // CLUSTER INFO
 func cmdCLUSTERINFO(c *client) error {
 	r := c.e.cluster.routes.Load()
-	assigned, ok, size, own := 0, 0, 0, uint64(0)
+	assigned, ok, pfail, size, own := 0, 0, 0, 0, uint64(0)
 	for _, sh := range r.state.Shards {
 		n := cluster.RangesOf(&sh.Slots).Len()
 		if assigned += n; n > 0 {
 			size++
 		}
-		if p := sh.Lead(); p != nil && !r.state.IsDown(p.ID) {
+		p := sh.Lead()
+		if p == nil || r.state.IsDown(p.ID) {
+			continue
+		}
+		if _, suspected := c.e.cluster.suspected(r, p.ID); suspected {
+			pfail += n
+		} else {
 			ok += n
 		}
 	}
@@ -277,8 +286,8 @@ func cmdCLUSTERINFO(c *client) error {
 	line("cluster_state", state)
 	line("cluster_slots_assigned", assigned)
 	line("cluster_slots_ok", ok)
-	line("cluster_slots_pfail", 0)
-	line("cluster_slots_fail", assigned-ok)
+	line("cluster_slots_pfail", pfail)
+	line("cluster_slots_fail", assigned-ok-pfail)
 	line("cluster_known_nodes", max(1, len(r.state.Members())))
 	line("cluster_size", size)
 	line("cluster_current_epoch", r.state.Epoch)

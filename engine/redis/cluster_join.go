@@ -44,6 +44,8 @@ type nodeAnswer struct {
 	Marked bool `json:",omitempty"`
 
 	Keys int `json:",omitempty"`
+
+	Claims slotClaims `json:",omitzero"` // in response to Found
 }
 
 // joinPatience is how long MEET waits for the other node.
@@ -108,7 +110,11 @@ func (n *clusterNode) answer(question []byte) (any, error) {
 		}
 		n.come(q.Come, q.To, left)
 	}
-	return n.about(), nil
+	a := n.about()
+	if q.Found != "" {
+		a.Claims = n.claims()
+	}
+	return a, nil
 }
 
 // come has this node join a cluster in the background: the connection by which it is asked to ends with the present membership. left: see change.
@@ -142,6 +148,9 @@ func (n *clusterNode) meet(host string, control int) error {
 	case known != nil, own.In == other.In && own.Size == 0: // they know now where they are
 		return nil
 	case own.Alone && (!other.Alone || other.Slots > 0 || own.Slots == 0):
+		if err := n.claims().conflict("this node", other.Claims); err != nil {
+			return err
+		}
 		if err := n.change([]string{at}, other.In, "", false); err != nil {
 			return err
 		}
@@ -151,6 +160,9 @@ func (n *clusterNode) meet(host string, control int) error {
 		})
 	case !other.Alone:
 		return errTwoClusters
+	}
+	if err := other.Claims.conflict("the other node", n.claims()); err != nil {
+		return err
 	}
 	var come []string
 	for _, o := range n.state().Members() {
@@ -202,6 +214,9 @@ func (n *clusterNode) change(join []string, in, left string, newID bool) error {
 		n.slots = cluster.RangesOf(&own.Slots)
 	default:
 		n.slots = nil
+	}
+	if n.slots == nil {
+		n.restored = core.Slots{}
 	}
 	if newID {
 		n.id = ""
@@ -286,7 +301,7 @@ func (n *clusterNode) propose(c *cluster.Change, everywhere bool) error {
 		if m == nil {
 			return errBetween
 		}
-		return m.Propose(c, everywhere)
+		return m.Propose(n.unclaimed(c), everywhere)
 	})
 }
 
