@@ -15,7 +15,6 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/rueidis"
@@ -86,9 +85,8 @@ func (s *six) reader(t *testing.T) user {
 		to = append(to, c)
 	}
 	return loop(t, "GET at every node", func(i int) error {
-		begin := time.Now()
 		err := to[i%len(to)].Get(context.Background(), fmt.Sprint("key:", i%300)).Err()
-		if err != nil && (strings.HasPrefix(err.Error(), "MOVED ") || strings.HasPrefix(err.Error(), "CLUSTERDOWN ") && time.Since(begin) > time.Second) { // the latter is said after a wait alone: see patient
+		if err != nil && strings.HasPrefix(err.Error(), "MOVED ") {
 			return nil
 		}
 		return err
@@ -147,27 +145,16 @@ func (s *six) stoodStill(t *testing.T) {
 	})
 	answers := make(chan error, 2)
 	for _, words := range [][]any{{"GET", "key:1"}, {"SET", "key:1", 1}} {
-		harness.Go(func() { answers <- patient(still, words...) })
+		harness.Go(func() {
+			_, err := ask(still, words...)
+			answers <- err
+		})
 	}
 	still.Signal(t, syscall.SIGCONT)
 	for range 2 {
 		if err := <-answers; err == nil || !strings.HasPrefix(err.Error(), "MOVED ") {
 			t.Errorf("the answer is %v", err)
 		}
-	}
-}
-
-// patient is ask, until the answer is not that the cluster is down. A node may say so when it has waited for better news, which come late on a busy machine, but not at once.
-func patient(n *harness.Server, words ...any) error {
-	first, waited := time.Now(), false
-	for {
-		begin := time.Now()
-		_, err := ask(n, words...)
-		waited = waited || time.Since(begin) > time.Second
-		if err == nil || !strings.HasPrefix(err.Error(), "CLUSTERDOWN ") || !waited || time.Since(first) > harness.Patience {
-			return err
-		}
-		time.Sleep(10 * time.Millisecond)
 	}
 }
 
@@ -230,7 +217,7 @@ func served(t *testing.T, asked *harness.Server, slot int) string {
 	return ""
 }
 
-// takeOver has a replica take its primary's place. CLUSTER FAILOVER answers when it begins, and on a busy machine it may give up: then it is sent again.
+// takeOver sends CLUSTER FAILOVER once, and waits until the replica is the primary.
 func takeOver(t *testing.T, replica *harness.Server, force ...string) {
 	t.Helper()
 	words := []any{"CLUSTER", "FAILOVER"}
@@ -238,37 +225,19 @@ func takeOver(t *testing.T, replica *harness.Server, force ...string) {
 		words = append(words, w)
 	}
 	tell(t, replica, words...)
-	sent := time.Now()
-	harness.Eventually(t, harness.Patience, "the replica is the primary", func() (bool, string) {
-		role, err := ask(replica, "ROLE")
-		if strings.Contains(fmt.Sprint(role), "master") {
-			return true, ""
-		}
-		if time.Since(sent) > again {
-			_, _ = ask(replica, words...) // it may be the primary by now
-			sent = time.Now()
-		}
-		return false, fmt.Sprint(role, err)
-	})
+	replica.AwaitInfo(t, "role", "master")
 }
 
-// again is after what time something is asked for again that may have been given up.
-const again = 10 * time.Second
-
-// moveSlots has a range of slots move. On a busy machine the target may be too slow for the hand-over: then the move is called off, and begun again.
+// moveSlots starts one slot migration, which must succeed.
 func moveSlots(t *testing.T, from, to *harness.Server, first, last int) {
 	t.Helper()
-	id := tell(t, to, "CLUSTER", "MYID")
+	tell(t, from, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", first, last, "NODE", tell(t, to, "CLUSTER", "MYID"))
 	harness.Eventually(t, harness.Patience, "the slots have moved", func() (bool, string) {
-		if served(t, to, first) == to.Addr {
-			return true, ""
-		}
 		list := moves(from)
-		if len(list) > 0 && !over(list[0]) {
-			return false, fmt.Sprint(list[0])
+		if len(list) > 0 && over(list[0]) && list[0]["state"] != "success" {
+			t.Fatalf("the migration has failed: %v", list[0])
 		}
-		_, err := ask(from, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", first, last, "NODE", id)
-		return false, fmt.Sprint(list, err)
+		return served(t, to, first) == to.Addr, fmt.Sprint(list)
 	})
 }
 

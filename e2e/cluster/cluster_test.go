@@ -50,12 +50,18 @@ func newSix(t *testing.T) *six {
 	for _, n := range s.nodes {
 		n.AwaitReady(t)
 	}
+	s.create()
+	return s
+}
+
+// create makes the cluster with redis-cli.
+func (s *six) create() {
+	s.t.Helper()
 	out := s.cli(append(append([]string{"--cluster", "create"}, s.addresses()...), "--cluster-replicas", "1", "--cluster-yes")...)
 	if !strings.Contains(out, "[OK] All 16384 slots covered.") {
-		t.Fatalf("redis-cli --cluster create:\n%s", out)
+		s.t.Fatalf("redis-cli --cluster create:\n%s", out)
 	}
 	s.whole()
-	return s
 }
 
 func (s *six) addresses() (list []string) {

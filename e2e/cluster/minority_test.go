@@ -22,6 +22,7 @@ func TestMinorityServesAndSaysSo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	s.nodes[0].AwaitInfo(t, "group_voters", "5")
 	var left []*harness.Server
 	for _, node := range shards.([]any)[0].([]any)[2:] {
 		at := node.([]any)
@@ -42,6 +43,22 @@ func TestMinorityServesAndSaysSo(t *testing.T) {
 	if _, err := ask(left[0], "SET", "{06S}", 1); err != nil { // of slot 0
 		t.Error(err)
 	}
+	// Without a quorum the failures cannot be agreed on, so each node reports them as its own suspicion.
+	for _, n := range left {
+		harness.Eventually(t, harness.Patience, "the lost nodes are suspected", func() (bool, string) {
+			text := tell(t, n, "CLUSTER", "NODES")
+			return strings.Count(text, ",fail? ") == 4 && strings.Count(text, " disconnected") == 4, text
+		})
+		if info := tell(t, n, "CLUSTER", "INFO"); !strings.Contains(info, "cluster_slots_ok:5461\r\ncluster_slots_pfail:10923\r\ncluster_slots_fail:0\r\n") {
+			t.Error(info)
+		}
+	}
+	for i, n := range s.nodes {
+		if !slices.Contains(left, n) {
+			s.nodes[i] = startIn(t, n.Dir, n.Port)
+		}
+	}
+	s.known(s.nodes)
 }
 
 // TestPrimaryOutlivesItsOnlyReplica: of two nodes the primary goes on when the other one is lost, whichever has founded the cluster, also after a failover.
@@ -83,10 +100,11 @@ func TestPrimaryOutlivesItsOnlyReplica(t *testing.T) {
 	}
 }
 
-// TestShardOutlivesMostOfItself: the last of three takes over too when two stand still one after the other, since most of the cluster answers.
+// TestShardOutlivesMostOfItself: the last of three takes over too when two are paused one after the other, since most of
+// the cluster responds. The second is paused as soon as it is promoted, whether or not the last one follows it by then.
 func TestShardOutlivesMostOfItself(t *testing.T) {
 	t.Parallel()
-	nodes := startSome(t, 5, "--cluster-allow-replica-migration=no")
+	nodes := startSome(t, 5, "--cluster-allow-replica-migration=no", "--cluster-node-timeout=3000")
 	thirds(t, nodes[:3])
 	shard := []*harness.Server{nodes[0], nodes[3], nodes[4]}
 	for _, n := range shard[1:] {
@@ -94,26 +112,25 @@ func TestShardOutlivesMostOfItself(t *testing.T) {
 		meet(t, nodes[0], n)
 		tell(t, n, "CLUSTER", "REPLICATE", tell(t, nodes[0], "CLUSTER", "MYID"))
 	}
+	shard[0].AwaitInfo(t, "group_heirs", "2")
+	shard[0].AwaitInfo(t, "group_voters", "5")
+	c := shard[0].Dial(t)
+	c.Ask(harness.Command("SET", "bar", "41"), "+OK\r\n")
+	c.Ask(harness.Command("WAIT", "2", "0"), ":2\r\n")
 	for len(shard) > 1 {
 		var lead int
-		harness.Eventually(t, harness.Patience, "the shard has a primary, and all others could take over", func() (bool, string) {
-			lead = -1
-			for i, n := range shard {
-				if reply, err := ask(n, "ROLE"); err == nil && strings.HasPrefix(fmt.Sprint(reply), "[master") {
-					lead = i
-				}
-			}
-			slots, err := ask(nodes[1], "CLUSTER", "SLOTS")
-			ranges, _ := slots.([]any)
-			return err == nil && lead >= 0 && len(ranges) == 3 && len(ranges[0].([]any)) == 2+len(shard), fmt.Sprint(lead, slots, err)
+		harness.Eventually(t, harness.Patience, "the shard has a primary", func() (bool, string) {
+			lead = slices.IndexFunc(shard, func(n *harness.Server) bool { return n.Info("role") == "master" })
+			return lead >= 0, shard[0].Output()
 		})
 		still := shard[lead]
 		still.Signal(t, syscall.SIGSTOP)
 		t.Cleanup(func() { still.Signal(t, syscall.SIGCONT) })
 		shard = slices.Delete(shard, lead, lead+1)
 	}
-	role(t, shard[0], "master")
-	if got := tell(t, shard[0], "SET", "bar", 2); got != "OK" {
+	shard[0].AwaitInfo(t, "group_takes_writes", "1")
+	shard[0].AwaitInfo(t, "group_status", "ok")
+	if got := tell(t, shard[0], "INCR", "bar"); got != "42" {
 		t.Error(got)
 	}
 }
@@ -123,13 +140,9 @@ func TestTakeoversMakeOneCluster(t *testing.T) {
 	t.Parallel()
 	s := newSix(t)
 	for i, key := range []string{"bar", "c", "foo"} { // one in each third of the slots
-		tell(t, s.primary(key), "SET", key, i)
-	}
-	for _, n := range s.nodes {
-		harness.Eventually(t, harness.Patience, "the replicas have the keys too", func() (bool, string) {
-			keys := tell(t, n, "DBSIZE")
-			return keys == "1", keys
-		})
+		c := s.primary(key).Dial(t)
+		c.Ask(harness.Command("SET", key, fmt.Sprint(i)), "+OK\r\n")
+		c.Ask(harness.Command("WAIT", "1", "0"), ":1\r\n")
 	}
 	var left []*harness.Server
 	for _, n := range s.nodes {

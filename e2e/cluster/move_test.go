@@ -68,6 +68,9 @@ func (s *trio) well() {
 			if err != nil || !strings.Contains(fmt.Sprint(info), "cluster_state:ok") {
 				return false, fmt.Sprint(n.Addr, info, err)
 			}
+			if status := n.Info("group_status"); status != "ok" {
+				return false, n.Addr + " " + status
+			}
 			for _, m := range moves(n) {
 				if !over(m) {
 					return false, fmt.Sprint(n.Addr, m)
@@ -143,6 +146,7 @@ type writer struct {
 	acked map[string]bool // false: nobody knows
 	slow  time.Duration   // the longest that one took
 	wrong error           // the first
+	count atomic.Int64    // of acknowledged writes; the only field that may be read while it runs
 }
 
 func (w *writer) run(c *redis.ClusterClient, tags []string, stop *atomic.Bool) {
@@ -152,9 +156,22 @@ func (w *writer) run(c *redis.ClusterClient, tags []string, stop *atomic.Bool) {
 		began := time.Now()
 		err := c.Set(context.Background(), key, i, 0).Err()
 		w.slow = max(w.slow, time.Since(began))
-		if w.acked[key] = err == nil; err != nil && w.wrong == nil {
+		if w.acked[key] = err == nil; err == nil {
+			w.count.Add(1)
+		} else if w.wrong == nil {
 			w.wrong = fmt.Errorf("%s: %w", key, err)
 		}
+	}
+}
+
+// progress waits until each writer has had 50 more writes acknowledged.
+func progress(t *testing.T, writers []*writer) {
+	t.Helper()
+	for _, w := range writers {
+		want := w.count.Load() + 50
+		harness.Eventually(t, harness.Patience, "writes are acknowledged", func() (bool, string) {
+			return w.count.Load() >= want, fmt.Sprint(w.count.Load(), " of ", want)
+		})
 	}
 }
 
@@ -163,6 +180,9 @@ func (s *trio) count(writers []*writer, more int) {
 	s.t.Helper()
 	there := more
 	for _, w := range writers {
+		if w.count.Load() == 0 {
+			s.t.Errorf("no write of %s was acknowledged: %v", w.name, w.wrong)
+		}
 		keys := make([]string, 0, len(w.acked))
 		for key := range w.acked {
 			keys = append(keys, key)
@@ -306,13 +326,11 @@ func TestF5MoveThroughKills(t *testing.T) {
 		if _, err := ask(s.nodes[stops], "DEBUG", "SLOTMOVE-STOP", k.state); err != nil {
 			t.Fatal(err)
 		}
+		progress(t, writers)
+		tell(t, s.nodes[owner], "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 999, "NODE", s.ids[target])
 		harness.Eventually(t, harness.Patience, "the move is at "+k.state, func() (bool, string) {
-			var err error
-			if list := moves(s.nodes[owner]); len(list) == 0 || over(list[0]) { // a node that has just started again ends it as soon as it begins
-				_, err = ask(s.nodes[owner], "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 999, "NODE", s.ids[target])
-			}
 			list := moves(s.nodes[stops])
-			return len(list) > 0 && list[0]["state"] == k.state, fmt.Sprint(list, err)
+			return len(list) > 0 && list[0]["state"] == k.state, fmt.Sprint(list, moves(s.nodes[owner]))
 		})
 		victim := map[string]int{"source": owner, "target": target}[k.victim]
 		if k.victim == "decider" {
@@ -332,11 +350,9 @@ func TestF5MoveThroughKills(t *testing.T) {
 		t.Logf("round %d: from %d to %d, at %s killed the %s, %d: they are at %d", round, owner, target, k.state, k.victim, victim, now)
 		owner = now
 	}
-	harness.Eventually(t, harness.Patience, "the slots move when nobody is killed", func() (bool, string) {
-		_, err := ask(s.nodes[owner], "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 999, "NODE", s.ids[1-owner])
-		s.well()
-		return s.owner() != owner, fmt.Sprint(err, moves(s.nodes[owner]))
-	})
+	moveSlots(t, s.nodes[owner], s.nodes[1-owner], 0, 999)
+	s.well()
+	progress(t, writers)
 	stop.Store(true)
 	writing.Wait()
 	s.count(writers, old)

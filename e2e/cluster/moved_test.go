@@ -83,7 +83,7 @@ func TestNodesComeBackAtOtherPorts(t *testing.T) {
 	stop(t, nodes[0])
 	back(0)
 	nodes[0].AwaitReady(t)
-	if err := patient(nodes[0], "GET", "1"); err != nil && !strings.HasPrefix(err.Error(), "MOVED ") {
+	if _, err := ask(nodes[0], "GET", "1"); err != nil && !strings.HasPrefix(err.Error(), "MOVED ") {
 		t.Errorf("a node that has just started again says %v", err)
 	}
 	holds(t, nodes, "GET", "1")

@@ -66,11 +66,7 @@ func TestSizes(t *testing.T) {
 		{"add", at[4], "--addr=" + first}, {"add", at[5], "--addr=" + first, "--replica-of=" + at[4]}, {"rebalance", first},
 		{"remove", at[2], "--addr=" + at[4]}, {"remove", at[0], "--addr=" + at[4]}, {"remove", at[3], "--addr=" + at[4]}, {"remove", at[1], "--addr=" + at[4]},
 	} {
-		_, err := s.manage(words...)
-		for try := 1; err != nil && try < 3; try++ { // a server that stands still for two seconds has lost its place to a replica, and the command its plan
-			_, err = s.manage(words...)
-		}
-		if err != nil {
+		if _, err := s.manage(words...); err != nil {
 			t.Fatal(err)
 		}
 		if words[0] == "remove" {

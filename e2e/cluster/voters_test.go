@@ -49,9 +49,9 @@ func TestReplicasAreNotMissed(t *testing.T) {
 		})
 	}
 	for _, key := range []string{"bar", "c", "foo"} { // one in each third of the slots
-		if err := patient(s.find(s.serves(primaries[0], key)), "SET", key, 1); err != nil {
-			t.Error(err)
-		}
+		owner := s.find(s.serves(primaries[0], key))
+		owner.AwaitInfo(t, "group_takes_writes", "1")
+		tell(t, owner, "SET", key, 1)
 	}
 }
 

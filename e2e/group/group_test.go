@@ -3,9 +3,12 @@
 package group
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"net"
 	"os"
 	"slices"
 	"strconv"
@@ -36,6 +39,7 @@ type trio struct {
 	members []*harness.Server // the first two have data
 	hosts   []*harness.Host   // where they run; none: all of them here
 	more    []string          // settings of all
+	bin     string            // the program that members are started with; "": the one under test
 }
 
 func newTrio(t *testing.T, more ...string) *trio {
@@ -73,10 +77,11 @@ func (g *trio) start(i, port int, dir string) {
 	if i >= 2 {
 		args = append([]string{"arbiter"}, args...)
 	}
+	bin := cmp.Or(g.bin, harness.Bin(g.t))
 	if g.hosts == nil {
-		g.members[i] = harness.StartIn(g.t, dir, "redis", harness.Bin(g.t), port, append(args, "--bind=127.0.0.1")...)
+		g.members[i] = harness.StartIn(g.t, dir, "redis", bin, port, append(args, "--bind=127.0.0.1")...)
 	} else {
-		g.members[i] = g.hosts[i].StartIn(dir, "redis", harness.Bin(g.t), port, append(args, "--bind="+g.hosts[i].Address, "--protected-mode=no", "--group-secret=between us")...)
+		g.members[i] = g.hosts[i].StartIn(dir, "redis", bin, port, append(args, "--bind="+g.hosts[i].Address, "--protected-mode=no", "--group-secret=between us")...)
 	}
 	g.members[i].AwaitReady(g.t)
 }
@@ -122,6 +127,10 @@ func (g *trio) ready() (primary int) {
 			replicas, err := ask(s, "SENTINEL", "REPLICAS", "orders")
 			if text := fmt.Sprint(replicas); err != nil || !strings.Contains(text, "slave") || strings.Contains(text, "disconnected") {
 				return false, fmt.Sprint(text, err)
+			}
+			host, port, _ := net.SplitHostPort(g.members[primary].Addr)
+			if named, err := ask(s, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "orders"); fmt.Sprint(named) != fmt.Sprint([]string{host, port}) {
+				return false, fmt.Sprint(s.Addr, " names ", named, err)
 			}
 		}
 		ok, err := ask(g.members[2], "SENTINEL", "CKQUORUM", "orders")
@@ -216,6 +225,7 @@ func (g *trio) alone(i int) error {
 
 // TestAPausedPrimaryIsOne: when it goes on, another server takes writes. It must not say that it has taken any.
 func TestAPausedPrimaryIsOne(t *testing.T) {
+	t.Parallel()
 	g := newTrio(t, "--enable-debug-command=yes")
 	was := g.ready()
 	c := redis.NewClient(&redis.Options{Addr: g.members[was].Addr, MaxRetries: -1, PoolSize: 1, ReadTimeout: harness.Patience})
@@ -269,24 +279,15 @@ func TestAPausedPrimaryIsOne(t *testing.T) {
 		t.Errorf("%v\n%s\n%s", err, g.members[was].Output(), g.members[1-was].Output())
 	default:
 	}
-	g.ready() // whoever is the primary by now
+	if now := g.ready(); now != 1-was {
+		t.Errorf("server %d is the primary again", now)
+	}
 	for i, s := range g.members[:2] {
 		harness.Eventually(t, harness.Patience, "both have the new data", func() (bool, string) {
 			got, err := ask(s, "GET", "zombie")
 			return got == "new", fmt.Sprint(i, got, err)
 		})
 	}
-}
-
-// TestPlannedSwitchesLoseNothing counts: every increment that was acknowledged is there, and no other one. A busy machine may keep a primary from its lease, and another takes over that was not to, without
-// the last writes: then all is done again.
-func TestPlannedSwitchesLoseNothing(t *testing.T) {
-	for range 5 {
-		if plannedSwitches(t) {
-			return
-		}
-	}
-	t.Error("the group has other primaries all the time")
 }
 
 // term is how many primaries the group has had.
@@ -298,51 +299,33 @@ func (g *trio) term() (most int) {
 	return most
 }
 
-// switches has the other server take over. A primary keeps its role if no replica has everything in time, and is asked again.
+// switches sends one request for a planned failover, and waits until the other server has taken over.
 func (g *trio) switches(was int, by *harness.Server, words ...any) {
 	g.t.Helper()
-	var asked time.Time
-	harness.Eventually(g.t, harness.Patience, "the other takes over", func() (bool, string) {
-		err := g.alone(1 - was)
-		if err == nil {
-			return true, ""
-		}
-		if time.Since(asked) > 15*time.Second {
-			if _, err = ask(by, words...); err == nil {
-				asked = time.Now()
-			}
-		}
-		return false, fmt.Sprint(err)
-	})
+	tell(g.t, by, words...)
+	g.takesWrites(1 - was)
 }
 
-// plannedSwitches tells whether there was no other switch.
-func plannedSwitches(t *testing.T) (alone bool) {
+// TestPlannedSwitchesLoseNothing counts: every increment that was acknowledged is there, and no other one.
+func TestPlannedSwitchesLoseNothing(t *testing.T) {
 	g := newTrio(t)
 	g.ready()
 	begin := g.term()
 	c := redis.NewFailoverClient(&redis.FailoverOptions{MasterName: "orders", SentinelAddrs: g.addresses(), MaxRetries: -1})
 	defer c.Close()
-	stop, done := make(chan struct{}), make(chan [2]int64, 1)
-	harness.Go(func() { // ends with stop
-		sure, maybe := int64(0), int64(0)
-		for {
-			select {
-			case <-stop:
-				done <- [2]int64{sure, maybe}
-				return
-			default:
-			}
-			switch err := c.Incr(context.Background(), "n").Err(); {
-			case err == nil:
-				sure++
-			case !strings.HasPrefix(err.Error(), "READONLY"):
-				maybe++
-			}
+	var sure, maybe int // the writer's until it has stopped
+	w := harness.StartWriter(t, func(string) error {
+		err := c.Incr(context.Background(), "n").Err()
+		if err == nil {
+			sure++
+		} else if !refused(err) {
+			maybe++
 		}
+		return err
 	})
 	for i := range 4 {
 		was := g.ready()
+		w.Await(t)
 		if i < 2 {
 			g.switches(was, g.members[was], "FAILOVER")
 		} else {
@@ -351,25 +334,19 @@ func plannedSwitches(t *testing.T) (alone bool) {
 	}
 	// A server that is told to stop hands its role over first.
 	was := g.ready()
+	w.Await(t)
 	g.members[was].Signal(t, syscall.SIGTERM)
 	g.members[was].Wait(t, harness.Patience)
-	harness.Eventually(t, harness.Patience, "the other takes over", func() (bool, string) {
-		err := g.alone(1 - was)
-		return err == nil, fmt.Sprint(err)
-	})
-	close(stop)
-	count := <-done
-	got, err := ask(g.members[1-was], "GET", "n")
-	n, _ := strconv.ParseInt(fmt.Sprint(got), 10, 64)
+	g.takesWrites(1 - was)
+	w.Await(t)
+	w.Stop()
+	if n, err := strconv.Atoi(tell(t, g.members[1-was], "GET", "n")); err != nil || n < sure || n > sure+maybe {
+		t.Errorf("%d increments instead of %d, and up to %d without a reply; %v", n, sure, maybe, err)
+	}
 	if terms := g.term() - begin; terms != 5 {
-		t.Logf("%d primaries instead of 5", terms)
-		return false
+		t.Errorf("%d failovers instead of 5", terms)
 	}
-	if err != nil || n < count[0] || n > count[0]+count[1] || count[0] == 0 {
-		t.Errorf("%d increments instead of %d, and up to %d that nobody knows of; %v", n, count[0], count[1], err)
-	}
-	t.Logf("%d increments, %d without an answer", count[0], count[1])
-	return true
+	t.Logf("%d increments, %d without a reply", sure, maybe)
 }
 
 func TestWhatAMemberRefuses(t *testing.T) {
@@ -419,11 +396,13 @@ func TestOldDataIsNotShown(t *testing.T) {
 	port := harness.FreeNodePort(t)
 	s := harness.StartIn(t, old.Dir, "redis", harness.Bin(t), port, "--port="+strconv.Itoa(port), "--group=orders", "--replication-durability=sync", "--group-join=127.0.0.1:"+strconv.Itoa(harness.FreeNodePort(t)))
 	s.AwaitReady(t)
-	if got, err := ask(s, "GET", "k"); err == nil || !strings.HasPrefix(err.Error(), "READONLY") {
-		t.Errorf("%v, %v", got, err)
+	for _, args := range [][]any{{"GET", "k"}, {"DBSIZE"}} {
+		if got, err := ask(s, args...); err == nil || !strings.HasPrefix(err.Error(), "READONLY") {
+			t.Errorf("%v: %v, %v", args, got, err)
+		}
 	}
-	if n, err := ask(s, "DBSIZE"); err == nil && n != int64(1) {
-		t.Errorf("the server has %v keys", n)
+	if got := s.Info("db0"); !strings.HasPrefix(got, "keys=1,") {
+		t.Errorf("the server has not kept its key: %q", got)
 	}
 }
 
@@ -431,29 +410,30 @@ func TestOldDataIsNotShown(t *testing.T) {
 func TestRepliesWaitForTheReplica(t *testing.T) {
 	g := newTrio(t, "--replication-durability=sync")
 	was := g.ready()
-	inStep := func() bool { // the others may hear a moment later what is agreed
-		got, err := ask(g.members[was], "SENTINEL", "REPLICAS", "orders")
-		return err == nil && !strings.Contains(fmt.Sprint(got), "disconnected")
-	}
 	g.members[1-was].Signal(t, syscall.SIGSTOP)
-	waited := make(chan error, 2)
+	t.Cleanup(func() { g.members[1-was].Signal(t, syscall.SIGCONT) })
+	// served waits for the reply that shows the write. A primary whose lease lapses meanwhile refuses the request or closes
+	// the connection, and the read may come before the write: neither shows it.
+	served := func(args ...any) error {
+		for begin := time.Now(); time.Since(begin) < harness.Patience; time.Sleep(time.Millisecond) {
+			switch _, err := ask(g.members[was], args...); {
+			case err == nil:
+				if n := g.members[was].Info("group_heirs"); n != "0" {
+					return fmt.Errorf("%v was answered while %q replicas without the write could take over", args, n)
+				}
+				return nil
+			case !errors.Is(err, redis.Nil) && !errors.Is(err, io.EOF) && !strings.HasPrefix(err.Error(), "READONLY"):
+				return fmt.Errorf("%v: %w", args, err)
+			}
+		}
+		return fmt.Errorf("%v was never answered", args)
+	}
+	results := make(chan error, 2)
 	for _, args := range [][]any{{"SET", "k", "new"}, {"GET", "k"}} {
-		harness.Go(func() { // ends with the reply
-			c := redis.NewClient(&redis.Options{Addr: g.members[was].Addr, MaxRetries: -1, ReadTimeout: harness.Patience})
-			defer c.Close()
-			begin, err := time.Now(), errors.New("not asked")
-			for err != nil && time.Since(begin) < harness.Patience { // a primary that a busy machine keeps from its lease hangs up
-				err = c.Do(context.Background(), args...).Err()
-			}
-			if err == nil && inStep() {
-				err = fmt.Errorf("%v was answered while a replica could take over that does not have the change", args)
-			}
-			waited <- err
-		})
-		time.Sleep(50 * time.Millisecond) // the write comes first
+		harness.Go(func() { results <- served(args...) })
 	}
 	for range 2 {
-		if err := <-waited; err != nil {
+		if err := <-results; err != nil {
 			t.Error(err)
 		}
 	}

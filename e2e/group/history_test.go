@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -51,6 +52,7 @@ var register = porcupine.Model{
 // observer collects what clients see.
 type observer struct {
 	began time.Time
+	keys  string // their prefix: a write without a reply may still arrive during the next history
 	mu    sync.Mutex
 	all   []porcupine.Operation
 }
@@ -67,7 +69,7 @@ const never = time.Hour
 // client reads and writes a few keys until the end.
 func (h *observer) client(ctx context.Context, id int, c *redis.Client, r *rand.Rand) {
 	for n := 0; ctx.Err() == nil; n++ {
-		in := op{key: fmt.Sprint("k", r.IntN(5)), write: r.IntN(2) == 0}
+		in := op{key: fmt.Sprint(h.keys, r.IntN(5)), write: r.IntN(2) == 0}
 		call := time.Since(h.began)
 		if in.write {
 			in.value = fmt.Sprint(id, "/", n)
@@ -83,6 +85,36 @@ func (h *observer) client(ctx context.Context, id int, c *redis.Client, r *rand.
 		}
 		time.Sleep(time.Duration(r.IntN(4)) * time.Millisecond)
 	}
+}
+
+// leastOperations is how many acknowledged reads, and how many writes, a history has both before and after its fault.
+const leastOperations = 100
+
+// await waits for that many from now on.
+func (h *observer) await(t *testing.T) {
+	t.Helper()
+	from := int64(time.Since(h.began))
+	harness.Eventually(t, harness.Patience, "clients read and write", func() (bool, string) {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		count := map[bool]int{}
+		for _, o := range h.all {
+			if o.Call >= from && o.Return != int64(never) {
+				count[o.Input.(op).write]++
+			}
+		}
+		return min(count[false], count[true]) >= leastOperations, fmt.Sprintf("%d reads, %d writes", count[false], count[true])
+	})
+}
+
+// history returns the operations without the writes that had no reply and were never read. Those can always be ordered
+// last, and each of them doubles the checker's search. The clients must have stopped.
+func (h *observer) history() []porcupine.Operation {
+	read := map[string]bool{}
+	for _, o := range h.all {
+		read[o.Output.(string)] = true
+	}
+	return slices.DeleteFunc(h.all, func(o porcupine.Operation) bool { return o.Return == int64(never) && !read[o.Input.(op).value] })
 }
 
 // refused tells that a command has certainly not run.
@@ -109,10 +141,7 @@ func TestHistoriesAreThoseOfOneServer(t *testing.T) {
 		fault := faults[order[0]]
 		order = order[1:]
 		was := g.ready()
-		if _, err := ask(g.members[was], "FLUSHALL"); err != nil {
-			t.Fatal(err)
-		}
-		h := &observer{began: time.Now()}
+		h := &observer{began: time.Now(), keys: fmt.Sprint("run", run, ":")}
 		ctx, stop := context.WithCancel(t.Context())
 		var all sync.WaitGroup
 		for id := range 6 {
@@ -125,7 +154,8 @@ func TestHistoriesAreThoseOfOneServer(t *testing.T) {
 				h.client(ctx, id, c, r)
 			})
 		}
-		time.Sleep(whole/6 + some(whole/6))
+		h.await(t)
+		time.Sleep(some(whole / 3))
 		begin := time.Now()
 		heal, replaced := fault.strike(g, was, dice)
 		harness.Eventually(t, harness.Patience, fault.name+": there is a primary", func() (bool, string) {
@@ -138,14 +168,16 @@ func TestHistoriesAreThoseOfOneServer(t *testing.T) {
 		took := time.Since(begin)
 		time.Sleep(some(whole / 2))
 		heal()
-		time.Sleep(whole / 3)
+		time.Sleep(whole / 4)
+		h.await(t)
 		stop()
 		all.Wait()
-		result, info := porcupine.CheckOperationsVerbose(register, h.all, harness.Patience)
-		t.Logf("run %d, %s, server %d was the primary: a new one after %v; %d operations, %s", run, fault.name, was, took.Round(time.Millisecond), len(h.all), result)
-		if result == porcupine.Illegal { // Unknown, which the log tells, is what a busy machine did not find out in time
+		history := h.history()
+		result, info := porcupine.CheckOperationsVerbose(register, history, harness.Patience)
+		t.Logf("run %d, %s, server %d was the primary: a new one after %v; %d operations, %s", run, fault.name, was, took.Round(time.Millisecond), len(history), result)
+		if result != porcupine.Ok {
 			path := fmt.Sprintf("%s/history-%d.html", t.ArtifactDir(), run)
-			t.Errorf("run %d: not the history of one server; %s, %v", run, path, porcupine.VisualizePath(register, info, path))
+			t.Errorf("run %d: the check for linearizability ends with %s; %s, %v", run, result, path, porcupine.VisualizePath(register, info, path))
 		}
 	}
 }

@@ -116,6 +116,7 @@ func find(s *harness.Server, request, begin string) string {
 }
 
 func TestMemcachedTakesOver(t *testing.T) {
+	t.Parallel()
 	p := newPair(t)
 	was := p.ready()
 	if got := say(p.servers[was], "set k 5 0 3\r\nold\r\n"); got != "STORED" {
@@ -165,7 +166,10 @@ func TestMemcachedTakesOver(t *testing.T) {
 			primary.Wait(t, harness.Patience)
 			p.start(was, primary.Port, primary.Dir)
 		}
-		was = p.ready()
+		if now := p.ready(); now != 1-was {
+			t.Fatalf("server %d is the primary again", now)
+		}
+		was = 1 - was
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 )
 
 func TestMembersWithCertificates(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	own, foreign := testca.New(t, "own"), testca.New(t, "foreign")
 	authority := filepath.Join(dir, "authority.crt")
