@@ -23,10 +23,10 @@ func Reference() string {
 			func(r *Row) bool { return r.Subject == s.Name && r.State == Works && !r.Directive })
 	}
 	section(&b, "Settings without effect",
-		"Configuration files and tools set them, so they are accepted and shown. Nothing in this server depends on them.",
+		"These settings are accepted and reported because configuration files and tools set them. They do not change the server's behavior.",
 		func(r *Row) bool { return r.State == Moot })
 	section(&b, "Settings that are not supported",
-		"They keep their default. If a file or flag has another value the server starts with a warning, and CONFIG SET refuses it.",
+		"These settings keep their default. Another value in a file or flag causes a warning at startup, and CONFIG SET rejects it.",
 		func(r *Row) bool { return r.State == NotYet && !r.Directive })
 	section(&b, "Other lines of redis.conf", "",
 		func(r *Row) bool { return r.Directive })
@@ -121,19 +121,19 @@ func MemcachedUsage() string {
 func flagHelp(f memFlag) string {
 	switch f.short {
 	case 'v':
-		return "more words in the log; -vv commands and replies, -vvv everything"
+		return "verbose logging; -vv also logs commands and replies, -vvv everything"
 	case 'h':
 		return "this help"
 	case 'V':
 		return "print the version"
 	case 'i':
-		return "print the licence"
+		return "print the license"
 	case 'o':
-		return "further options, see below"
+		return "extended options, see below"
 	case 'm':
 		return "memory for items in megabytes (default: 64)"
 	case 'M':
-		return "an error instead of evicting when the memory is full"
+		return "return an error instead of evicting when memory is full"
 	}
 	for _, r := range all.rows {
 		if strings.HasPrefix(r.Memcached, "-"+string(f.short)) {

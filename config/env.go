@@ -28,7 +28,7 @@ func fromEnv(environ []string) (found []Assignment, warnings []string) {
 		}
 		row, known := byName[name]
 		if !known {
-			warning := "the environment's " + name + " is no setting and changes nothing"
+			warning := "the environment's " + name + " is not a known setting and is ignored"
 			if near := Nearest(strings.TrimPrefix(name, EnvPrefix)); near != "" {
 				warning += "; did you mean " + Find(near).Env() + "?"
 			}

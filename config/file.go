@@ -71,7 +71,7 @@ func put(into map[string]any, name string, e *entry) error {
 		return &misplaced{e.line, fmt.Sprintf("line %d: mapping key %q already defined at line %d", e.line, name, earlier.line)}
 	}
 	if strings.ContainsRune(name, 0) {
-		return &misplaced{e.line, "a name holds a NUL byte"}
+		return &misplaced{e.line, "a name contains a NUL byte"}
 	}
 	into[key] = e
 	return nil
@@ -90,7 +90,7 @@ func (written) Decoder(format string) (viper.Decoder, error) {
 func parseTree(path, syntax, text string) ([]Assignment, error) {
 	for i, line := range strings.Split(text, "\n") {
 		if !utf8.ValidString(line) {
-			return nil, &Error{Where{Layer: FromFile, File: path, Line: i + 1}, "", errors.New("this is no text in UTF-8; save the file as such")}
+			return nil, &Error{Where{Layer: FromFile, File: path, Line: i + 1}, "", errors.New("the file is not UTF-8 text; save it as UTF-8")}
 		}
 	}
 	// No name holds a NUL byte, so none is split into sections.
@@ -103,7 +103,7 @@ func parseTree(path, syntax, text string) ([]Assignment, error) {
 			where.Line, err = wrong.line, wrong
 			if lines := strings.Split(text, "\n"); wrong.line > 0 && wrong.line <= len(lines) {
 				if sign := Lookalike(lines[wrong.line-1]); sign != "" {
-					err = fmt.Errorf("%w; the line has %s", wrong, sign)
+					err = fmt.Errorf("%w; the line contains %s", wrong, sign)
 				}
 			}
 		}
@@ -167,7 +167,7 @@ func (e *entry) hint(r *Row, sign string) string {
 	if !isText(r.Kind) {
 		return ""
 	}
-	return "; a text that begins with " + sign + " stands in quotes"
+	return "; a value that begins with " + sign + " must be quoted"
 }
 
 // isText tells the kinds whose values are taken character by character: 0123, 1.10 and true are passwords as good as any.

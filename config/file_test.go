@@ -113,8 +113,8 @@ func TestTextThatYAMLTakesAway(t *testing.T) {
 		"port: 1\nrequirepass: *hunter2\n":       ":2: not valid YAML: a value begins with *",
 		"timeout: &t 5\nrequirepass: *t\n":       ":2: requirepass: begins with & or *",
 		"requirepass: #hunter2\n":                ":1: requirepass: is empty, because # begins a comment",
-		"requirepass: [hunter2]\n":               ":1: requirepass: takes one value, not a list; a text that begins with [ stands in quotes",
-		"requirepass: {hunter2}\n":               ":1: requirepass: takes a value, not a section; a text that begins with { stands in quotes",
+		"requirepass: [hunter2]\n":               ":1: requirepass: takes one value, not a list; a value that begins with [ must be quoted",
+		"requirepass: {hunter2}\n":               ":1: requirepass: takes a value, not a section; a value that begins with { must be quoted",
 		"requirepass: @hunter2\n":                ":1: not valid YAML: ",
 		"requirepass=hunter2\n":                  ":1: not valid YAML: settings are expected",
 		"port: 1\n---\nrequirepass: hunter2\n":   ":2: not valid YAML: a second document begins here",
@@ -132,7 +132,7 @@ func TestTextThatYAMLTakesAway(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"port = 1\nrequirepass = 0123\n":             ":2: not valid TOML: ",
-		"requirepass = hunter2\n":                    "; text stands in quotes",
+		"requirepass = hunter2\n":                    "; strings must be quoted",
 		"requirepass = \"a\"\nRequirePass = \"b\"\n": ":2: not valid TOML: ",
 		"requirepass.x = 1\n":                        ":1: requirepass: takes a value, not a section",
 		"port = 1\n[redis]\nrequirepass = \"a\"\n":   ":2: redis: unknown setting",
@@ -184,7 +184,7 @@ func TestByteOrderMarks(t *testing.T) {
 		}
 	}
 	for _, name := range []string{"c.yaml", "c.toml"} {
-		if _, err := (&Plan{File: write(t, name, "# a\n# gr\xf6\xdfe\n")}).Load(); err == nil || !strings.Contains(err.Error(), name+":2: this is no text in UTF-8") {
+		if _, err := (&Plan{File: write(t, name, "# a\n# gr\xf6\xdfe\n")}).Load(); err == nil || !strings.Contains(err.Error(), name+":2: the file is not UTF-8 text") {
 			t.Errorf("%s in Latin-1: %v", name, err)
 		}
 	}

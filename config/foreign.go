@@ -71,6 +71,6 @@ func (s *Settings) checkPassed(strict bool) error {
 			names = append(names, a.Name)
 		}
 	}
-	s.warn = append(s.warn, fmt.Sprintf("settings of other servers or versions are accepted and change nothing: %s (%s)", strings.Join(names, ", "), s.passed[0].Where))
+	s.warn = append(s.warn, fmt.Sprintf("settings of other servers or versions are accepted but ignored: %s (%s)", strings.Join(names, ", "), s.passed[0].Where))
 	return nil
 }

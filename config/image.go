@@ -32,17 +32,17 @@ var imageVariables = []imageVariable{
 	{name: "REDIS_AOF_ENABLED", engine: Redis, setting: "appendonly"},
 	{name: "REDIS_MASTER_HOST", engine: Redis, instead: "set CACHESRV_REPLICAOF"},
 	{name: "VALKEY_PRIMARY_HOST", engine: Redis, instead: "set CACHESRV_REPLICAOF"},
-	{name: "REDIS_ARGS", engine: Redis, instead: "give the flags as the container's command"},
-	{name: "REDIS_EXTRA_FLAGS", engine: Redis, instead: "give the flags as the container's command"},
-	{name: "REDIS_DISABLE_COMMANDS", engine: Redis, instead: "give users their rights in a file, and name it in CACHESRV_ACLFILE"},
-	{name: "REDIS_TLS_ENABLED", engine: Redis, instead: "set CACHESRV_TLS_PORT, CACHESRV_TLS_CERT_FILE and CACHESRV_TLS_KEY_FILE, and CACHESRV_PORT=0 for TLS alone"},
+	{name: "REDIS_ARGS", engine: Redis, instead: "pass the flags as the container's command"},
+	{name: "REDIS_EXTRA_FLAGS", engine: Redis, instead: "pass the flags as the container's command"},
+	{name: "REDIS_DISABLE_COMMANDS", engine: Redis, instead: "define user permissions in an ACL file and set CACHESRV_ACLFILE to its path"},
+	{name: "REDIS_TLS_ENABLED", engine: Redis, instead: "set CACHESRV_TLS_PORT, CACHESRV_TLS_CERT_FILE and CACHESRV_TLS_KEY_FILE (and CACHESRV_PORT=0 for TLS only)"},
 	{name: "MEMCACHED_CACHE_SIZE", engine: Memcached, setting: "maxmemory", unit: "mb"},
 	{name: "MEMCACHED_MAX_CONNECTIONS", engine: Memcached, setting: "maxclients"},
 	{name: "MEMCACHED_MAX_ITEM_SIZE", engine: Memcached, setting: "item-size-max"},
 	{name: "MEMCACHED_THREADS", engine: Memcached, setting: "threads"},
 	{name: "MEMCACHED_PORT_NUMBER", engine: Memcached, setting: "port"},
-	{name: "MEMCACHED_EXTRA_FLAGS", engine: Memcached, instead: "give the flags as the container's command"},
-	{name: "MEMCACHED_PASSWORD", engine: Memcached, instead: "write name:password into a file, and name it in CACHESRV_AUTH_FILE"},
+	{name: "MEMCACHED_EXTRA_FLAGS", engine: Memcached, instead: "pass the flags as the container's command"},
+	{name: "MEMCACHED_PASSWORD", engine: Memcached, instead: "write name:password to a file and set CACHESRV_AUTH_FILE to its path"},
 }
 
 // imageDefaults serve every client that reaches the container. Redis keeps below the container's limit of memory, at which the system would end it.
@@ -77,7 +77,7 @@ func ofImage(environ []string, engine Engines) (defaults map[string]string, foun
 			where.Name = file
 			secret, err := bom.ReadFile(values[file])
 			if text = strings.TrimRight(string(secret), "\r\n"); err != nil || text == "" {
-				return nil, nil, &Error{where, v.setting, fmt.Errorf("%s: %w", values[file], cmp.Or(Cause(err), errors.New("it is empty")))}
+				return nil, nil, &Error{where, v.setting, fmt.Errorf("%s: %w", values[file], cmp.Or(Cause(err), errors.New("the file is empty")))}
 			}
 		}
 		switch {

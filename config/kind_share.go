@@ -22,7 +22,7 @@ func memoryHere() int64 { return cgroup.Available(os.DirFS("/")) }
 
 var (
 	errShare   = errors.New("a percentage must be a whole number from 1% to 100%")
-	errUnknown = errors.New("a percentage needs to know how much memory there is, which this system does not tell: name a size")
+	errUnknown = errors.New("cannot use a percentage because this system does not report its total memory: specify a size")
 )
 
 func (k shareKind) parse(text string) (string, int64, error) {

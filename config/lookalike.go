@@ -13,13 +13,13 @@ func Lookalike(text string) string {
 		switch {
 		case r == ' ' || r == '-':
 		case unicode.Is(unicode.Zs, r):
-			return fmt.Sprintf("a blank that is no plain one (%U)", r)
+			return fmt.Sprintf("a non-standard space (%U)", r)
 		case unicode.Is(unicode.Cf, r):
 			return fmt.Sprintf("an invisible character (%U)", r)
 		case unicode.Is(unicode.Pd, r):
-			return fmt.Sprintf("a dash that is no hyphen (%U)", r)
+			return fmt.Sprintf("a typographic dash (%U)", r)
 		case unicode.In(r, unicode.Pi, unicode.Pf) || r == '„' || r == '‚':
-			return fmt.Sprintf("a quotation mark that is no plain one (%U)", r)
+			return fmt.Sprintf("a typographic quotation mark (%U)", r)
 		}
 	}
 	return ""

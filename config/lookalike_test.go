@@ -11,10 +11,10 @@ import (
 func TestLookalikes(t *testing.T) {
 	dir := t.TempDir()
 	for _, c := range []struct{ file, text, want string }{
-		{"a.conf", "port\u00a06390\n", "a.conf:1: port\u00a06390: unknown setting; it has a blank that is no plain one (U+00A0)"},
-		{"b.conf", "max\u200bmemory 1gb\n", "unknown setting; it has an invisible character (U+200B)"},
-		{"c.yaml", "port: 1\nbind:\u00a0[127.0.0.1]\ntimeout: 1\n", "has a blank that is no plain one (U+00A0)"},
-		{"d.toml", "port = 1\nunixsocket = “x”\n", "has a quotation mark that is no plain one (U+201C)"},
+		{"a.conf", "port\u00a06390\n", "a.conf:1: port\u00a06390: unknown setting; it contains a non-standard space (U+00A0)"},
+		{"b.conf", "max\u200bmemory 1gb\n", "unknown setting; it contains an invisible character (U+200B)"},
+		{"c.yaml", "port: 1\nbind:\u00a0[127.0.0.1]\ntimeout: 1\n", "contains a non-standard space (U+00A0)"},
+		{"d.toml", "port = 1\nunixsocket = “x”\n", "contains a typographic quotation mark (U+201C)"},
 		{"e.conf", "requirepass “two words”\n", "wrong number of arguments"},
 	} {
 		file := filepath.Join(dir, c.file)

@@ -13,7 +13,7 @@ func (s *Settings) checkAuth() error {
 	case s.engine != Memcached:
 		return nil
 	case sasl && file:
-		return refuse("auth-file", "cannot be combined with enable-sasl: this is for the text protocol, that for the binary one")
+		return refuse("auth-file", "cannot be combined with enable-sasl: auth-file is for the text protocol, SASL for the binary protocol")
 	case sasl && s.Get("sasl-password-file") == "" && s.Get("sasl-database") == "":
 		return refuse("enable-sasl", "needs sasl-password-file, sasl-database, or "+passwordVariable+" in memcached's environment: the file of users and passwords")
 	case (sasl || file) && s.Int("udp-port") != 0:
@@ -25,7 +25,7 @@ func (s *Settings) checkAuth() error {
 	case file && protocol == "binary":
 		return refuse("auth-file", "needs the text protocol, but protocol is binary")
 	case s.Bool("enable-ssl") && (s.Get("ssl-chain-cert") == "" || s.Get("ssl-key") == ""):
-		return refuse("enable-ssl", "needs ssl-chain-cert and ssl-key: the files of the server's certificate and its key")
+		return refuse("enable-ssl", "needs ssl-chain-cert and ssl-key: the server's certificate and private key files")
 	}
 	return nil
 }

@@ -20,8 +20,8 @@ type subOption struct {
 
 // Reasons that several options share.
 const (
-	compactor   = "the compactor works whenever enough could go back"
-	lentBuffers = "connections have buffers only while these hold something, and all of them count against -m"
+	compactor   = "the compactor runs whenever enough memory can be reclaimed"
+	lentBuffers = "connection buffers are allocated only while in use, and all count against -m"
 )
 
 // count takes what atoi makes of the argument.
@@ -53,20 +53,20 @@ var subOptions = []subOption{
 	}},
 	{name: "track_sizes", take: yes("track-sizes")},
 	{name: "modern", quiet: true}, {name: "no_modern", take: olderDefaults},
-	{name: "maxconns_fast", quiet: true}, {name: "no_maxconns_fast", why: "connections beyond -c are always closed at once, with a word why"},
+	{name: "maxconns_fast", quiet: true}, {name: "no_maxconns_fast", why: "connections beyond -c are always closed immediately with an error message"},
 	{name: "hashpower", arg: "Missing numeric argument for hashpower", check: checkHashPower,
-		why: "the table grows and shrinks with the items"},
+		why: "the hash table is resized automatically"},
 	{name: "hash_algorithm", arg: "Missing hash_algorithm argument", check: func(arg string) error {
 		if arg != "jenkins" && arg != "murmur3" && arg != "xxh3" {
 			return refuse(ExitFailure, "Unknown hash_algorithm option (jenkins, murmur3, xxh3)")
 		}
 		return nil
-	}, why: "keys are hashed with a secret of this process, so that nobody can aim at one bucket"},
-	{name: "no_hashexpand", why: "the table grows one bucket at a time, so that no expansion delays anybody"},
+	}, why: "keys are hashed with a per-process secret to prevent hash flooding"},
+	{name: "no_hashexpand", why: "the hash table grows one bucket at a time, so expansion does not delay requests"},
 	{name: "tail_repair_time", arg: "Missing numeric argument for tail_repair_time",
 		check: atLeast(10, "Cannot set tail_repair_time to less than 10 seconds"),
-		why:   "no item can be held for ever by a client that hangs"},
-	{name: "slab_reassign", quiet: true}, {name: "no_slab_reassign", why: "size classes lend each other nothing but whole pages; -o slab_automove=0 stops the moving of items"},
+		why:   "a hung client cannot hold an item indefinitely"},
+	{name: "slab_reassign", quiet: true}, {name: "no_slab_reassign", why: "size classes exchange only whole pages; -o slab_automove=0 disables compaction"},
 	{name: "slab_automove", check: func(arg string) error {
 		if n := atoi(arg); arg != "" && (n < 0 || n > 2) {
 			return refuse(ExitFailure, "slab_automove must be between 0 and 2")
@@ -85,7 +85,7 @@ var subOptions = []subOption{
 	{name: "slab_automove_freeratio", arg: "Missing slab_automove_freeratio argument", why: compactor},
 	{name: "slab_chunk_max", arg: "Missing slab_chunk_max argument", check: whole("slab_chunk_max"), take: func(m *memArgs, arg string) error {
 		m.chunk = atoi(arg)
-		m.note("-o slab_chunk_max only bounds -I: an item is one block whatever its size")
+		m.note("-o slab_chunk_max only limits -I: each item is one block regardless of its size")
 		return nil
 	}},
 	{name: "slab_sizes", arg: "Missing slab_sizes argument", why: "the size classes are fixed, at most 12.5 % apart"},
@@ -110,10 +110,10 @@ var subOptions = []subOption{
 		m.set("watcher-buffer", strconv.FormatInt(min(max(atoi(arg), 4), 1<<20)<<10, 10))
 		return nil
 	}},
-	{name: "worker_logbuf_size", arg: "Missing worker_logbuf_size argument", why: "events go into the buffers of those who watch at once"},
-	{name: "inline_ascii_resp", quiet: true}, {name: "no_inline_ascii_resp", quiet: true}, {name: "no_chunked_items", why: "an item is one block whatever its size"},
-	{name: "drop_privileges", why: "system calls are not given up; -u gives up the rights of root"}, {name: "no_drop_privileges", quiet: true},
-	{name: "sock_cookie_id", arg: "Missing sock_cookie_id argument", why: "Linux has no such mark for sockets"},
+	{name: "worker_logbuf_size", arg: "Missing worker_logbuf_size argument", why: "events are written directly to the watchers' buffers"},
+	{name: "inline_ascii_resp", quiet: true}, {name: "no_inline_ascii_resp", quiet: true}, {name: "no_chunked_items", why: "each item is one block regardless of its size"},
+	{name: "drop_privileges", why: "system calls are not restricted; use -u to drop root privileges"}, {name: "no_drop_privileges", quiet: true},
+	{name: "sock_cookie_id", arg: "Missing sock_cookie_id argument", why: "Linux does not support socket cookies of this kind"},
 	{name: "ext_path", arg: "Missing ext_path argument", check: extPath, take: takeExtPath},
 	{name: "ext_page_size", arg: "Missing ext_page_size argument", check: whole("ext_page_size"), take: tunesExtstore},
 	{name: "ext_wbuf_size", arg: "Missing ext_wbuf_size argument", check: whole("ext_wbuf_size"), take: tunesExtstore},
@@ -139,20 +139,20 @@ var subOptions = []subOption{
 	}, quiet: true},
 	{name: "ssl_ciphers", arg: "Missing ssl_ciphers argument", take: text("ssl-ciphers")},
 	{name: "ssl_ca_cert", arg: "Missing ssl_ca_cert argument", take: text("ssl-ca-cert")},
-	{name: "ssl_wbuf_size", arg: "Missing ssl_wbuf_size argument", check: whole("ssl_wbuf_size"), why: "records are written as replies are, at most 64 KB ahead of what the client takes"},
-	{name: "ssl_session_cache", take: yes("ssl-session-cache")}, {name: "ssl_kernel_tls", why: "records are sealed in this process, by the loops that send them"},
+	{name: "ssl_wbuf_size", arg: "Missing ssl_wbuf_size argument", check: whole("ssl_wbuf_size"), why: "TLS records are written along with the replies, at most 64 KB ahead of the client"},
+	{name: "ssl_session_cache", take: yes("ssl-session-cache")}, {name: "ssl_kernel_tls", why: "TLS records are encrypted in this process, by the event loops that send them"},
 	{name: "ssl_min_version", arg: "Missing ssl_min_version argument", check: atMost3("ssl_min_version"), take: text("ssl-min-version")},
 }
 
 // takeExtPath says at the start what whoever relies on a disk must know: the memory that he gives is all there is.
 func takeExtPath(m *memArgs, arg string) error {
-	m.note(fmt.Sprintf("values stay in memory: there is no extstore, so nothing is written to %s, and what does not fit into -m is evicted. Give -m as much as values need", arg))
+	m.note(fmt.Sprintf("extstore is not supported: nothing is written to %s, and values that do not fit into -m are evicted. Set -m high enough for all values", arg))
 	return nil
 }
 
 // tunesExtstore is for options that without ext_path have no effect in the original either.
 func tunesExtstore(m *memArgs, _ string) error {
-	m.note("the options ext_… of -o change nothing: there is no extstore, values stay in memory")
+	m.note("the ext_… options of -o are ignored: extstore is not supported, and values stay in memory")
 	return nil
 }
 
@@ -182,9 +182,9 @@ func takeExtended(m *memArgs, list string) error {
 				return err
 			}
 		case o.why != "":
-			m.note(fmt.Sprintf("-o %s is accepted and changes nothing: %s", name, o.why))
+			m.note(fmt.Sprintf("-o %s is accepted but ignored: %s", name, o.why))
 		case !o.quiet:
-			m.note(fmt.Sprintf("-o %s is accepted, but this version does not have its feature yet: it has no effect", name))
+			m.note(fmt.Sprintf("-o %s is accepted, but is not implemented in this version and has no effect", name))
 		}
 	}
 	return nil

@@ -23,16 +23,16 @@ func ParseNetwork(word string) (netip.Prefix, error) {
 			p = netip.PrefixFrom(p.Addr().Unmap(), p.Bits()-96)
 		}
 		if p.Masked() != p {
-			return p, fmt.Errorf("%q has bits behind its first %d: the network is %s", word, p.Bits(), p.Masked())
+			return p, fmt.Errorf("%q has host bits set after the first %d: the network is %s", word, p.Bits(), p.Masked())
 		}
 		return p, nil
 	}
-	return netip.Prefix{}, fmt.Errorf("%q is no network as 10.1.0.0/16 or fd00::/8 is, and no address", word)
+	return netip.Prefix{}, fmt.Errorf("%q is not an IP address or a network such as 10.1.0.0/16 or fd00::/8", word)
 }
 
 func checkNetworks(list []string) error {
 	if len(list) > mostNetworks {
-		return fmt.Errorf("a list has %d networks at most, not %d", mostNetworks, len(list))
+		return fmt.Errorf("at most %d networks are allowed, not %d", mostNetworks, len(list))
 	}
 	for _, word := range list {
 		if _, err := ParseNetwork(word); err != nil {

@@ -133,7 +133,7 @@ func (s *Settings) assign(a Assignment, set map[int]Layer, strict bool) error {
 		if strict {
 			return &Error{a.Where, a.Name, unknown(a.Name, strict)}
 		}
-		return &Error{a.Where, row.Name, fmt.Errorf("belongs to the engine %s, and this is %s", row.Engines, s.engine)}
+		return &Error{a.Where, row.Name, fmt.Errorf("applies only to the %s engine, but the engine is %s", row.Engines, s.engine)}
 	}
 	if row.Directive {
 		return s.directive(row, a)
@@ -181,9 +181,9 @@ func (s *Settings) directive(row *Row, a Assignment) error {
 }
 
 func (s *Settings) warning(row *Row, where Where) {
-	why := ", but this version does not have its feature yet: it has no effect"
+	why := ", but is not implemented in this version and has no effect"
 	if row.Why != "" {
-		why = " and changes nothing: " + row.Why
+		why = " but ignored: " + row.Why
 	}
 	text := fmt.Sprintf("%s is accepted%s (%s)", row.Name, why, where)
 	for _, earlier := range s.warn {
@@ -202,7 +202,7 @@ func unknown(name string, strict bool) error {
 		return errBadDirective
 	}
 	if sign := Lookalike(name); sign != "" {
-		return fmt.Errorf("%w; it has %s", ErrUnknown, sign)
+		return fmt.Errorf("%w; it contains %s", ErrUnknown, sign)
 	}
 	if near := Nearest(name); near != "" {
 		return fmt.Errorf("%w; did you mean %s?", ErrUnknown, near)
@@ -214,11 +214,11 @@ func unknown(name string, strict bool) error {
 func otherSyntax(word string) (name string, err error) {
 	switch at := strings.IndexAny(word, "=:"); {
 	case len(word) > 1 && word[0] == '-':
-		return word[:2], errors.New("this is a file of memcached's options: a program named memcached takes them, as in memcached -m 64 (make a link to this one); here they are settings, as in maxmemory 64mb")
+		return word[:2], errors.New("this file contains memcached command-line options: pass them to a link named memcached, as in memcached -m 64, or write them as settings, as in maxmemory 64mb")
 	case at > 0 && word[at] == '=':
-		return word[:at], errors.New("in this syntax a blank stands between name and value; TOML is read from files whose names end in .toml")
+		return word[:at], errors.New("redis.conf syntax separates name and value with a space; TOML files must end in .toml")
 	case at > 0:
-		return word[:at], errors.New("in this syntax a blank stands between name and value; YAML is read from files whose names end in .yaml")
+		return word[:at], errors.New("redis.conf syntax separates name and value with a space; YAML files must end in .yaml")
 	}
 	return word, nil
 }
@@ -255,7 +255,7 @@ func (s *Settings) check() error {
 		return &Error{s.Source("port"), "port", fmt.Errorf("nothing to listen on: port and tls-port are 0 and unixsocket is empty")}
 	}
 	if s.engine == Redis && s.Get("memory-file") != "" && s.Bool("appendonly") {
-		return &Error{s.Source("memory-file"), "memory-file", errors.New("cannot be combined with appendonly: a start loads the one or the other")}
+		return &Error{s.Source("memory-file"), "memory-file", errors.New("cannot be combined with appendonly: only one of them can be loaded at startup")}
 	}
 	for _, name := range []string{"encryption-key-file", "encryption-key-command"} {
 		if s.Get("memory-file") != "" && Find(name) != nil && s.Get(name) != "" {
@@ -268,7 +268,7 @@ func (s *Settings) check() error {
 // stray says what stands at the beginning or end of a password that hardly anybody wants there; "" if all is well.
 func stray(password string) string {
 	if strings.TrimSpace(password) != password && Lookalike(password) == "" {
-		return "a blank or a line break"
+		return "a space or a line break"
 	}
 	first, _ := utf8.DecodeRuneInString(password)
 	last, _ := utf8.DecodeLastRuneInString(password)
@@ -287,7 +287,7 @@ func (s *Settings) checkMemory() error {
 	switch {
 	case limit == 0:
 	case s.engine == Memcached && longest > limit/2 && s.Source("item-size-max").Layer == FromDefault:
-		return &Error{from, "maxmemory", fmt.Errorf("%d bytes are less than two items of item-size-max (%d bytes)", limit, longest)}
+		return &Error{from, "maxmemory", fmt.Errorf("%d bytes is less than twice item-size-max (%d bytes)", limit, longest)}
 	case s.engine == Memcached && longest > limit/2:
 		return &Error{s.Source("item-size-max"), "item-size-max", fmt.Errorf("cannot be more than half of maxmemory (%d)", limit)}
 	case limit < 1<<20:

@@ -70,14 +70,14 @@ func TestErrorsNameThePlace(t *testing.T) {
 		{"c.yaml", "port: [1, 2]\n", "c.yaml:1: port: takes one value, not a list"},
 		{"c.yaml", "port:\n  a: 1\n", "c.yaml:1: port: takes a value, not a section"},
 		{"c.yaml", "port: 1\nport: 2\n", "c.yaml:2: not valid YAML"},
-		{"c.yaml", "item-size-max: 2mb\n", "c.yaml:1: item-size-max: belongs to the engine memcached, and this is redis"},
+		{"c.yaml", "item-size-max: 2mb\n", "c.yaml:1: item-size-max: applies only to the memcached engine, but the engine is redis"},
 		{"c.yaml", "port: 0\n", "c.yaml:1: port: nothing to listen on"},
 		{"c.yaml", "include: x.conf\n", "x.conf"},
 		{"c.yaml", "enable-sasl: yes\nengine: memcached\n", "c.yaml:1: enable-sasl: needs sasl-password-file"},
 		{"c.yaml", "enable-sasl: yes\nengine: memcached\nsasl-password-file: x\nprotocol: ascii\n", "c.yaml:1: enable-sasl: needs the binary protocol"},
 		{"c.yaml", "enable-sasl: yes\nengine: memcached\nsasl-password-file: x\nauth-file: y\n", "c.yaml:4: auth-file: cannot be combined with enable-sasl"},
 		{"c.yaml", "engine: memcached\nauth-file: y\nprotocol: binary\n", "c.yaml:2: auth-file: needs the text protocol"},
-		{"c.yaml", "maxmemory: 64\nengine: memcached\n", "c.yaml:1: maxmemory: 64 bytes are less than two items of item-size-max (1048576 bytes)"},
+		{"c.yaml", "maxmemory: 64\nengine: memcached\n", "c.yaml:1: maxmemory: 64 bytes is less than twice item-size-max (1048576 bytes)"},
 		{"c.yaml", "item-size-max: 40mb\nengine: memcached\n", "c.yaml:1: item-size-max: cannot be more than half of maxmemory"},
 		{"c.toml", "port = 1\nport = 2\n", "c.toml:2: not valid TOML"},
 		{"c.toml", "[port]\nx = 1\n", "port: takes a value, not a section"},
@@ -252,7 +252,7 @@ func TestLineBreakInSecretIsWarnedOf(t *testing.T) {
 		{File: write(t, "c.yaml", "requirepass: |\n  sesame\n")},
 	} {
 		s, err := p.Load()
-		if err != nil || len(s.Warnings()) != 1 || !strings.HasPrefix(s.Warnings()[0], "requirepass begins or ends with a blank or a line break") || strings.Contains(s.Warnings()[0], "sesame") {
+		if err != nil || len(s.Warnings()) != 1 || !strings.HasPrefix(s.Warnings()[0], "requirepass begins or ends with a space or a line break") || strings.Contains(s.Warnings()[0], "sesame") {
 			t.Errorf("%+v: %v", p, err)
 		}
 	}
@@ -275,7 +275,7 @@ func TestUnknownVariablesAreWarnedOf(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		want := "the environment's CACHESRV_TIMEOUTT is no setting and changes nothing; did you mean CACHESRV_TIMEOUT?\nthe environment's CACHESRV_VERSION is no setting and changes nothing"
+		want := "the environment's CACHESRV_TIMEOUTT is not a known setting and is ignored; did you mean CACHESRV_TIMEOUT?\nthe environment's CACHESRV_VERSION is not a known setting and is ignored"
 		if got := strings.Join(s.Warnings(), "\n"); got != want {
 			t.Errorf("%s: %s", name, got)
 		}
@@ -284,12 +284,12 @@ func TestUnknownVariablesAreWarnedOf(t *testing.T) {
 
 func TestFilesOfOtherSyntaxes(t *testing.T) {
 	for text, want := range map[string]string{
-		"# memcached default config file\n-d\n-m 64\n": "c.conf:2: -d: this is a file of memcached's options",
-		"--port 5\n":               "c.conf:1: --: this is a file of memcached's options",
+		"# memcached default config file\n-d\n-m 64\n": "c.conf:2: -d: this file contains memcached command-line options",
+		"--port 5\n":               "c.conf:1: --: this file contains memcached command-line options",
 		"port = 7000\n":            "c.conf:1: port: wrong number of arguments",
-		"port=7000\n":              "c.conf:1: port: in this syntax a blank stands between name and value; TOML",
-		"port: 7000\n":             "c.conf:1: port: in this syntax a blank stands between name and value; YAML",
-		"PORT=\"11211\"\nX=\"\"\n": "c.conf:1: port: in this syntax a blank",
+		"port=7000\n":              "c.conf:1: port: redis.conf syntax separates name and value with a space; TOML",
+		"port: 7000\n":             "c.conf:1: port: redis.conf syntax separates name and value with a space; YAML",
+		"PORT=\"11211\"\nX=\"\"\n": "c.conf:1: port: redis.conf syntax separates name and value",
 	} {
 		_, err := (&Plan{File: write(t, "c.conf", text)}).Load()
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -52,7 +52,7 @@ func RedisServerArgs(args []string, stdin io.Reader, environ []string) (*Invocat
 		}
 	}
 	if slices.Contains(args, "--sentinel") {
-		return &Invocation{Asked: NotOffered, Reason: "This server is no sentinel."}, nil
+		return &Invocation{Asked: NotOffered, Reason: "This server cannot run in Sentinel mode."}, nil
 	}
 	plan := &Plan{
 		Engine:   Redis,

@@ -170,7 +170,7 @@ func include(a Assignment, open []string) ([]Assignment, error) {
 			}
 		}
 		if len(open) >= maxIncludeDepth {
-			return nil, &Error{a.Where, "include", errors.New("files include each other too deeply")}
+			return nil, &Error{a.Where, "include", errors.New("includes are nested too deeply")}
 		}
 		text, err := readWhole(path)
 		if err != nil {

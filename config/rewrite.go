@@ -87,7 +87,7 @@ func (s *Settings) rewriteDirectives(path, text string) (string, error) {
 		there := false
 		for _, a := range read.lines {
 			if a.Name == r.Name && a.Where.File != path {
-				return "", fmt.Errorf("%s has lines %s, which only its owner can change", a.Where.File, r.Name)
+				return "", fmt.Errorf("%s contains %s directives, which must be edited by hand", a.Where.File, r.Name)
 			}
 			there = there || a.Name == r.Name
 		}

@@ -238,7 +238,7 @@ func TestRewriteDirectives(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.OnRewrite("user", func() []string { return nil })
-	if err := s.Rewrite(); err == nil || !strings.Contains(err.Error(), "more.conf has lines user") {
+	if err := s.Rewrite(); err == nil || !strings.Contains(err.Error(), "more.conf contains user directives") {
 		t.Errorf("users of an included file: %v", err)
 	}
 }

@@ -5,8 +5,8 @@ package config
 func encryptionRows() []Row {
 	return []Row{
 		{Name: "encryption-key-file", Kind: Text("path", nil), Engines: Redis,
-			Doc: "Encrypt every file that the data is kept in, under keys that the key in this file wraps: 32 bytes, plain or in hexadecimal or base64; `cachesrv keys create` makes one. Whoever loses it loses the data. Files of before are made readable by `cachesrv keys encrypt`."},
+			Doc: "Encrypt all data files with data keys that are wrapped by the key in this file (32 bytes: raw, hexadecimal or base64). `cachesrv keys create` generates a key, and `cachesrv keys encrypt` converts existing files. If the key is lost, the data cannot be recovered."},
 		{Name: "encryption-key-command", Kind: Text("command", nil), Engines: Redis,
-			Doc: "As encryption-key-file, with a key that only a key service knows: a program and its arguments, which is run with `wrap` behind them to wrap a key (base64 on its standard input, anything on its standard output) and with `unwrap` for the way back."},
+			Doc: "Alternative to encryption-key-file for a key held by a key management service: a program and its arguments. It is run with `wrap` appended to wrap a key (base64 on standard input, any format on standard output), and with `unwrap` to reverse that."},
 	}
 }

@@ -10,9 +10,9 @@ import (
 func managedRows() []Row {
 	return []Row{
 		{Name: "close-on-replica-write", Kind: Bool(), Default: "no", Engines: Redis, Live: true,
-			Doc: "Close the connection of a client that sends a write command to a read-only replica, after the `READONLY` error, so that it connects again and finds the primary."},
+			Doc: "Close a client's connection after the `READONLY` error when it writes to a read-only replica, so that it reconnects and finds the primary."},
 		{Name: "rename-commands", Kind: Text("pairs of names", checkPairs), Engines: Redis,
-			Doc: "Commands and their new names, as in `flushall blocked keys listkeys`. The name `blocked` disables a command. It does what `rename-command` does, in any syntax of configuration."},
+			Doc: "Pairs of a command and its new name, as in `flushall blocked keys listkeys`. The name `blocked` disables a command. Equivalent to `rename-command`, but available in every configuration format."},
 	}
 }
 

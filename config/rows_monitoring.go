@@ -13,21 +13,21 @@ func monitoringRows() []Row {
 		{Name: "http-port", Kind: Int(0, 65535), Default: "0", Engines: Both,
 			Doc: "Port for `/metrics` (Prometheus), `/healthz` and `/readyz` over HTTP; 0: none. See [monitoring](monitoring.md)."},
 		{Name: "http-bind", Kind: Words("addresses", checkBind), Default: "", Engines: Both,
-			Doc: "Addresses of `http-port`, written as in `bind`; empty: those of `bind`."},
+			Doc: "Listen addresses for `http-port`, in the format of `bind`; empty: the same as `bind`."},
 		{Name: "http-console", Kind: Bool(), Default: "no", Engines: Both,
-			Doc: "Web console at `/console/` of `http-port`: figures, keys, clients, settings, a command line. From other machines you log in as a user of the server. See [monitoring](monitoring.md#the-console)."},
+			Doc: "Serve the web console at `/console/` on `http-port`: metrics, keys, clients, settings and a command line. Remote users log in with the server's credentials. See [monitoring](monitoring.md#the-console)."},
 		{Name: "metrics-prefixes", Kind: Int(0, 1000), Default: "20", Engines: Both, Live: true,
-			Doc: "How many prefixes of keys the metrics show, with their keys and bytes: the largest ones, and the sum of all others; 0: none. These parts of key names are visible to everyone who can read the metrics."},
+			Doc: "Number of key prefixes whose key counts and bytes are exported as metrics. The largest are listed and the rest are summed; 0: none. These prefixes are visible to anyone who can read the metrics."},
 		{Name: "otlp-endpoint", Kind: Text("address", checkWeb), Engines: Both,
-			Doc: "OpenTelemetry collector to which all metrics are sent (OTLP over HTTP), as `http://collector:4318`; empty: none. The path is `/v1/metrics` if the address has none."},
+			Doc: "OpenTelemetry collector that receives all metrics (OTLP over HTTP), such as `http://collector:4318`; empty: none. The default path is `/v1/metrics`."},
 		{Name: "otlp-interval", Kind: Int(1, 3600), Default: "60", Engines: Both,
-			Doc: "Seconds between two messages to the collector."},
+			Doc: "Seconds between exports to the collector."},
 		{Name: "otlp-headers", Kind: Text("name=value,name=value", checkHeaders), Engines: Both, Secret: true,
 			Doc: "HTTP headers for the collector, such as a token."},
 		{Name: "log-delivery", Kind: Text("path, syslog or address", checkDelivery), Engines: Both,
-			Doc: "Second place for the log besides `logfile`: a file, `syslog` on this machine, `syslog://host` on another (UDP, RFC 5424), or an address with `http://` or `https://` to which lines are posted. Commands do not wait for it. If it takes no lines, up to 4 MB are kept for it; further ones are lost and counted."},
+			Doc: "Additional log destination besides `logfile`: a file, the local `syslog`, a remote `syslog://host` (UDP, RFC 5424), or an `http://` or `https://` URL to which lines are posted. Delivery is asynchronous. While the destination is unavailable, up to 4 MB are buffered; further lines are dropped and counted."},
 		{Name: "slowlog-delivery", Kind: Text("path, syslog or address", checkDelivery), Engines: Redis,
-			Doc: "Place to which entries of the slow log are sent, written as in `log-delivery`. With `log-format json` they have the fields of ElastiCache's slow log."},
+			Doc: "Destination for slow log entries, in the format of `log-delivery`. With `log-format json` they have the fields of ElastiCache's slow log."},
 	}
 }
 
@@ -39,14 +39,14 @@ func checkDelivery(to string) error {
 	if u, err := url.Parse(to); err == nil && u.Host != "" && (u.Scheme == "syslog" || isWeb(u)) {
 		return nil
 	}
-	return errors.New("want a path, syslog, syslog://host, http://host/path or https://host/path")
+	return errors.New("must be a path, syslog, syslog://host, http://host/path or https://host/path")
 }
 
 func isWeb(u *url.URL) bool { return u.Scheme == "http" || u.Scheme == "https" }
 
 func checkWeb(address string) error {
 	if u, err := url.Parse(address); address != "" && (err != nil || u.Host == "" || !isWeb(u)) {
-		return errors.New("want http://host:port or https://host:port")
+		return errors.New("must be http://host:port or https://host:port")
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ func (d Interval) Next(t time.Time) time.Time {
 	return t.Add(time.Duration(d)).Truncate(time.Second)
 }
 
-var errSchedule = errors.New("must be five fields as in crontab (0 3 * * *), a word such as @daily, or every and a duration (every 6h)")
+var errSchedule = errors.New("must be a five-field cron expression (0 3 * * *), a shortcut such as @daily, or an interval (every 6h)")
 
 // ParseSchedule reads a schedule; nil for the empty text.
 func ParseSchedule(text string) (Schedule, error) {
@@ -41,7 +41,7 @@ func ParseSchedule(text string) (Schedule, error) {
 		return nil, err
 	}
 	if s.Next(time.Now()).IsZero() {
-		return nil, errors.New("that day never comes")
+		return nil, errors.New("the schedule matches no date")
 	}
 	return s, nil
 }
@@ -63,7 +63,7 @@ func parseCron(fields []string) (s Schedule, err error) {
 	if len(fields) > 0 && (strings.HasPrefix(fields[0], "TZ=") || strings.HasPrefix(fields[0], "CRON_TZ=")) {
 		_, name, _ := strings.Cut(fields[0], "=")
 		if zone, err = time.LoadLocation(name); err != nil {
-			return nil, errors.New("no time zone is named " + name)
+			return nil, errors.New("unknown time zone " + name)
 		}
 		fields = fields[1:]
 	}

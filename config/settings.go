@@ -302,7 +302,7 @@ func (s *Settings) plannedChange(p Pair, protected bool) (change, error) {
 	case !row.Changeable():
 		return change{}, ErrNotYet
 	case fixed:
-		return change{}, errors.New("It can change at a start only: " + why)
+		return change{}, errors.New("Changing it requires a restart: " + why)
 	}
 	return change{at, canonical, number}, nil
 }

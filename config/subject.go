@@ -9,19 +9,19 @@ type Subject struct{ Name, Title, Doc string }
 
 // Subjects are all of them, in the order in which people need them.
 var Subjects = []Subject{
-	{"server", "Server", "addresses, connections, the process, its log"},
+	{"server", "Server", "addresses, connections, process, logging"},
 	{"memory", "Memory", "the memory limit, eviction, expiry"},
-	{"redis", "Redis", "passwords, limits for clients, keyspace events, slow log"},
-	{"memcached", "Memcached", "what only Memcached has"},
+	{"redis", "Redis", "passwords, client limits, keyspace notifications, slow log"},
+	{"memcached", "Memcached", "settings specific to Memcached"},
 	{"persistence", "Persistence", "snapshots and the append-only file"},
 	{"backup", "Backup", "scheduled backups"},
-	{"replication", "Replication", "replicas and their primary"},
-	{"group", "Automatic failover", "groups of servers that choose their primary"},
-	{"cluster", "Cluster", "keys on several servers"},
+	{"replication", "Replication", "primaries and replicas"},
+	{"group", "Automatic failover", "groups with automatic failover"},
+	{"cluster", "Cluster", "sharding across servers"},
 	{"tls", "TLS", "certificates and ciphers"},
 	{"encryption", "Encryption", "encryption at rest"},
-	{"monitoring", "Monitoring", "metrics, health, the console, sending logs"},
-	{"data", "Data", "up to which size collections are packed"},
+	{"monitoring", "Monitoring", "metrics, health checks, console, log delivery"},
+	{"data", "Data", "size limits of compact encodings"},
 	{"others", "Others", "signals, lazy freeing, syslog"},
 }
 

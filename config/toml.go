@@ -78,7 +78,7 @@ func tomlMistake(err error, text string) error {
 		name, value, _ := strings.Cut(lines[wrong.line-1], "=")
 		row := Find(strings.Trim(strings.TrimSpace(name), `"'`))
 		if value = strings.TrimSpace(value); row != nil && isText(row.Kind) && !strings.ContainsAny(value[:min(1, len(value))], `"'[`) {
-			wrong.text += "; text stands in quotes"
+			wrong.text += "; strings must be quoted"
 		}
 	}
 	return wrong

@@ -56,7 +56,7 @@ func (c *childPipe) failed(s style, err error) {
 // its own, so that no terminal reaches it.
 func runInBackground(l *launch) error {
 	if !canDetach {
-		return errors.New("this system cannot run the server in the background")
+		return errors.New("daemonize is not supported on this system")
 	}
 	program, err := os.Executable()
 	if err != nil {
@@ -98,7 +98,7 @@ func reported(report string) error {
 	number, words, found := strings.Cut(report, " ")
 	status, err := strconv.Atoi(number)
 	if !found || err != nil || status == 0 {
-		return errors.New("the server in the background ended before it listened; see its log")
+		return errors.New("the background server exited before it started listening; see its log")
 	}
 	os.Stderr.WriteString(words)
 	return &exitStatus{status: status}

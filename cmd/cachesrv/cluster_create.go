@@ -22,12 +22,12 @@ import (
 func clusterCreate() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "create address...",
-		Short: "Make a cluster of empty servers",
-		Long: `Make a cluster of empty servers that run with --cluster-enabled=yes. The first ones become primaries and share the slots; with
---replicas the others follow them, on other machines where that can be had. A cluster survives the loss of a server if it has at
+		Short: "Create a cluster from empty servers",
+		Long: `Create a cluster from empty servers that run with --cluster-enabled=yes. The first servers become primaries and share the slots. With
+--replicas the others become their replicas, on different hosts where possible. A cluster survives the loss of a server if it has at
 least three primaries and each has a replica.
 
-If it fails half way, run it again: it goes on where it was, or starts over. A server that has data is never emptied.`,
+If the command fails partway, run it again: it resumes or starts over. A server that has data is never flushed.`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return errors.New("cluster create takes the addresses of the servers, as host:port")
@@ -36,7 +36,7 @@ If it fails half way, run it again: it goes on where it was, or starts over. A s
 		},
 	}
 	f := addClusterFlags(c, false)
-	replicas := c.Flags().Int("replicas", 0, "replicas of each primary")
+	replicas := c.Flags().Int("replicas", 0, "number of replicas per primary")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		members, err := planMembers(args, *replicas)
 		if err != nil {
@@ -75,7 +75,7 @@ func planMembers(addresses []string, replicas int) (members []*clusterMember, er
 		}
 	}
 	if replicas < 0 || len(addresses)%(replicas+1) != 0 {
-		return nil, fmt.Errorf("primaries with %d replicas each take a multiple of %d servers, and these are %d", replicas, replicas+1, len(addresses))
+		return nil, fmt.Errorf("%d replicas per primary require a multiple of %d servers, but %d were given", replicas, replicas+1, len(addresses))
 	}
 	n := len(addresses) / (replicas + 1)
 	for i, at := range spread(addresses, n) {
@@ -178,7 +178,7 @@ func (s *clusterView) survey(members []*clusterMember) (startOver bool, err erro
 	case keys != "":
 		return false, fmt.Errorf("%s is in a cluster already, and has data: cachesrv cluster add brings other servers into that", keys)
 	case whole != "":
-		return false, fmt.Errorf("%s is in a cluster already, which serves all slots: cachesrv cluster add brings other servers into that", whole)
+		return false, fmt.Errorf("%s already belongs to a cluster that serves all slots: use cachesrv cluster add to add servers to it", whole)
 	}
 	return true, nil
 }
@@ -200,7 +200,7 @@ func (s *clusterView) visit(l *clusterMember) error {
 	l.keys, l.apart = has.total(), c.apart()
 	i := slices.IndexFunc(l.known, func(n *clusterNode) bool { return n.self })
 	if i < 0 {
-		return fmt.Errorf("%s does not say which node of its cluster it is", l.address)
+		return fmt.Errorf("%s did not identify itself in its list of cluster nodes", l.address)
 	}
 	l.self = l.known[i]
 	return nil
@@ -209,7 +209,7 @@ func (s *clusterView) visit(l *clusterMember) error {
 func (s *clusterView) create(members []*clusterMember) error {
 	startOver, err := s.survey(members)
 	if err == nil && startOver {
-		s.say("These servers were to become another cluster, which was not finished and has no data: they start over")
+		s.say("These servers belong to an incomplete cluster without data: starting over")
 		for _, l := range slices.Backward(members) { // replicas first
 			if err := s.retry(l.address, "CLUSTER", "RESET"); err != nil {
 				return err
@@ -221,7 +221,7 @@ func (s *clusterView) create(members []*clusterMember) error {
 	case err != nil:
 		return err
 	case startOver:
-		return errors.New("the servers do not leave the cluster that they were to become before. CLUSTER RESET, sent to each, takes them out")
+		return errors.New("the servers did not leave their previous, incomplete cluster: send CLUSTER RESET to each of them")
 	}
 	err = forAll(members, func(l *clusterMember) error {
 		if l.primary != nil || len(l.self.slots) > 0 {
@@ -296,13 +296,13 @@ func (s *clusterView) meeting(members []*clusterMember) ([]string, error) {
 	}
 	i := slices.IndexFunc(s.nodes, func(n *clusterNode) bool { return n.self })
 	if i < 0 {
-		return nil, fmt.Errorf("%s does not say which node of its cluster it is", s.link.address)
+		return nil, fmt.Errorf("%s did not identify itself in its list of cluster nodes", s.link.address)
 	}
 	host, port, _ := net.SplitHostPort(s.link.conn.RemoteAddr().String()) // MEET takes no names
 	far := slices.IndexFunc(members, func(l *clusterMember) bool { return l.apart })
 	if far >= 0 && net.ParseIP(host).IsLoopback() {
 		if host, _, _ = net.SplitHostPort(s.nodes[i].address); net.ParseIP(host) == nil || net.ParseIP(host).IsLoopback() {
-			return nil, fmt.Errorf("%s does not reach %s: start that one with --bind='* -::*', and name an address that other machines know", members[far].address, s.link.address)
+			return nil, fmt.Errorf("%s cannot reach %s: start the latter with --bind='* -::*', and use an address that other hosts can reach", members[far].address, s.link.address)
 		}
 	}
 	return []string{"CLUSTER", "MEET", host, port, s.nodes[i].control}, nil
@@ -362,7 +362,7 @@ func (s *clusterView) settle() error {
 			return nil
 		}
 		if time.Since(begin) > clusterPatience {
-			return errors.Join(errors.New("the cluster does not serve all slots yet: cachesrv cluster status says why"), err)
+			return errors.Join(errors.New("the cluster does not serve all slots yet: run cachesrv cluster status for details"), err)
 		}
 	}
 }

@@ -66,7 +66,7 @@ func (i *clusterImport) compare(ctx context.Context, old []*clusterLink) error {
 	if len(c.differ) > 0 {
 		return fmt.Errorf("%w in %d keys, such as %q", errDiffer, len(c.differ), c.differ[:min(len(c.differ), mostDiffer)])
 	}
-	i.say("%d keys are there, and %d values were compared.", c.keys, c.values)
+	i.say("%d keys are present, and %d values were compared.", c.keys, c.values)
 	return nil
 }
 

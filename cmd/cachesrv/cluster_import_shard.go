@@ -138,7 +138,7 @@ func (s *importShard) copy(link *psync.Conn) error {
 		chunk.Done()
 	}
 	if n, err := io.Copy(io.Discard, file.Rest()); err != nil || n > 0 {
-		return errors.Join(err, fmt.Errorf("%d bytes behind the end of the data", n))
+		return errors.Join(err, fmt.Errorf("%d unexpected bytes after the end of the data", n))
 	}
 	return s.settle()
 }

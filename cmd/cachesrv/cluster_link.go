@@ -36,7 +36,7 @@ func addClusterFlags(c *cobra.Command, addr bool) *clusterFlags {
 		flags.StringVar(&f.addr, "addr", "127.0.0.1:6379", "address of any node of the cluster")
 	}
 	flags.StringVar(&f.user, "user", "", "user")
-	flags.StringVar(&f.password, "password", "", "password; better in the environment as REDISCLI_AUTH")
+	flags.StringVar(&f.password, "password", "", "password; prefer the REDISCLI_AUTH environment variable")
 	f.secure.add(flags)
 	return f
 }
@@ -63,7 +63,7 @@ const clusterPatience = 30 * time.Second
 
 func checkAddress(address string) error {
 	if _, _, err := net.SplitHostPort(address); err != nil {
-		return fmt.Errorf("%s: a node is named by host:port", config.RedactURL(address))
+		return fmt.Errorf("%s: a node address must be host:port", config.RedactURL(address))
 	}
 	return nil
 }
@@ -169,7 +169,7 @@ func (l *clusterLink) all(requests [][]string) ([]any, error) {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return nil, fmt.Errorf("%s has not answered %s for %v", l.address, cmp.Or(asked, requests[0][0]), l.patience)
 	case errors.Is(err, io.EOF):
-		return nil, fmt.Errorf("%s closes the connection%s", l.address, l.perhapsTLS())
+		return nil, fmt.Errorf("%s closed the connection%s", l.address, l.perhapsTLS())
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", l.address, config.Cause(err))
 	}

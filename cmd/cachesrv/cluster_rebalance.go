@@ -16,13 +16,13 @@ import (
 func clusterRebalance() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "rebalance [address]",
-		Short: "Move slots until all primaries have as many",
-		Long: `Move slots, with their keys, until all primaries have as many. The cluster stays in use; clients are redirected. Slots that nobody serves,
-since their server was removed when it was gone for good, are shared out too.`,
+		Short: "Spread slots evenly across primaries",
+		Long: `Migrate slots and their keys until they are spread evenly across the primaries. The cluster keeps serving, and clients are redirected.
+Unassigned slots, such as those of a lost server that was removed, are assigned too.`,
 		Args: cobra.MaximumNArgs(1),
 	}
 	f := addClusterFlags(c, true)
-	without := c.Flags().StringSlice("without", nil, "addresses of primaries that keep no slots, since they are to leave")
+	without := c.Flags().StringSlice("without", nil, "addresses of primaries to drain of all slots before removal")
 	c.RunE = func(c *cobra.Command, words []string) error {
 		s, err := f.openNamed(c.OutOrStdout(), words)
 		if err != nil {
@@ -42,7 +42,7 @@ since their server was removed when it was gone for good, are shared out too.`,
 		}
 		list := balance(s.nodes, leaving...)
 		if len(list) == 0 {
-			s.say("All primaries have as many slots already")
+			s.say("The slots are already balanced")
 			return nil
 		}
 		return s.shift(list)
@@ -71,7 +71,7 @@ func (s *clusterView) adopt() error {
 	if len(free) == 0 || to == nil {
 		return nil
 	}
-	s.say("%d slots are served by nobody: %s gets them, empty", len(free), to.address)
+	s.say("%d slots are unassigned: assigning them to %s, without data", len(free), to.address)
 	if err := s.retry(to.address, append([]string{"CLUSTER", "ADDSLOTSRANGE"}, ranges(free)...)...); err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func (s *clusterView) adopt() error {
 // shift carries out the moves, one after the other.
 func (s *clusterView) shift(list []shift) error {
 	for _, one := range list {
-		s.say("%d slots move from %s to %s", len(one.slots), one.from.address, one.to.address)
+		s.say("Migrating %d slots from %s to %s", len(one.slots), one.from.address, one.to.address)
 		words := append(append([]string{"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"}, ranges(one.slots)...), "NODE", one.to.id)
 		if err := s.retry(one.from.address, words...); err != nil {
 			return err
@@ -119,9 +119,9 @@ func (s *clusterView) await(l *clusterLink, one shift) error {
 		}
 		switch why, begun := failedMove(reply); {
 		case why != "":
-			return fmt.Errorf("the slots stay at %s: %s", one.from.address, why)
+			return fmt.Errorf("the slots remain on %s: %s", one.from.address, why)
 		case !begun && time.Since(begin) > clusterPatience:
-			return fmt.Errorf("the slots stay at %s, which does not take part in the cluster's decisions", one.from.address)
+			return fmt.Errorf("the slots remain on %s, which is not participating in the cluster's Raft group", one.from.address)
 		}
 	}
 }

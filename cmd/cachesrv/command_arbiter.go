@@ -11,12 +11,12 @@ import (
 func arbiterCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "arbiter",
-		Short: "Vote in a group of servers, without data of its own",
-		Long: `Vote in a group of servers, without data of its own.
+		Short: "Run an arbiter, which votes in a group but holds no data",
+		Long: `Run an arbiter, which votes in a group but holds no data.
 
-A group needs three members to go on when one fails. Where there are two servers, an arbiter is the third: it costs next to nothing, and can run
-beside an application. Clients that know Sentinel ask it where the primary is, at Sentinel's port, 26379, unless told otherwise. It takes the
-server's settings.`,
+A group needs three members to survive the loss of one. With two servers, an arbiter is the third. It uses very few resources and can run
+on an application host. Sentinel clients can query it for the primary, by default on the Sentinel port, 26379. It accepts the same
+settings as the server.`,
 		Example: `  cachesrv arbiter --group=orders --group-join=10.0.0.7:6379 --bind='* -::*' --group-secret=...`,
 		Args:    noArguments,
 	}
@@ -25,7 +25,7 @@ server's settings.`,
 		plan := planOf(c)
 		plan.Defaults = map[string]string{"port": "26379", "group-arbiter": "yes", "save": "", "dbfilename": "arbiter.rdb"} // no server's snapshot is loaded
 		if s, err := plan.Load(); err == nil && s.Get("group") == "" {
-			return errors.New("an arbiter belongs to a group: --group names it, and --group-join another member")
+			return errors.New("an arbiter needs a group: set --group to its name and --group-join to the address of a member")
 		}
 		return startServer(&launch{plan: plan, style: plainStyle{}})
 	}

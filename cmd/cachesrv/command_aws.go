@@ -15,11 +15,11 @@ import (
 func awsCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "aws elasticache|cloudwatch|application-autoscaling|logs|sns subcommand [--options]",
-		Short: "Create, change and describe the caches of a service, with the words of the aws command",
-		Long: `Create, change and describe the caches of a service, with the words of the aws command.
+		Short: "Create, modify and describe the caches of a service, using AWS CLI syntax",
+		Long: `Create, modify and describe the caches of a service, using AWS CLI syntax.
 
-The service is the one on this machine (` + awscli.DefaultEndpoint + `), unless --endpoint-url or AWS_ENDPOINT_URL names another. Keys are found
-where the aws command has them, if the service wants any. A command that begins something waits until it is done, unless --no-wait is there.`,
+Requests go to the local service (` + awscli.DefaultEndpoint + `) unless --endpoint-url or AWS_ENDPOINT_URL is set. If the service requires credentials,
+they are read from the same sources as in the AWS CLI. Commands wait for the operation to complete unless --no-wait is given.`,
 		Example: `  cachesrv aws elasticache create-replication-group --replication-group-id shop --engine redis --num-cache-clusters 3
   cachesrv aws elasticache modify-replication-group --replication-group-id shop --num-cache-clusters 5
   cachesrv aws elasticache describe-replication-groups --query 'ReplicationGroups[].NodeGroups[].PrimaryEndpoint.Address' --output text

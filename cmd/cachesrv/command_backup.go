@@ -35,10 +35,10 @@ type backupFlags struct {
 func backupCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "backup",
-		Short: "Make, list, verify, restore and remove backups in a directory or an S3-compatible store",
-		Long: `Make, list, verify, restore and remove backups. A target is a directory or s3://bucket/prefix; for the latter the
-environment gives AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION and AWS_ENDPOINT_URL where flags do not;
-without keys a web identity (AWS_WEB_IDENTITY_TOKEN_FILE, AWS_ROLE_ARN) or the shared credentials file (AWS_PROFILE) does.`,
+		Short: "Create, list, verify, restore and delete backups in a directory or an S3-compatible store",
+		Long: `Create, list, verify, restore and delete backups. A target is a directory or s3://bucket/prefix. For S3, the variables
+AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION and AWS_ENDPOINT_URL apply unless flags override them.
+Without access keys, a web identity (AWS_WEB_IDENTITY_TOKEN_FILE, AWS_ROLE_ARN) or the shared credentials file (AWS_PROFILE) is used.`,
 		Example: `  cachesrv backup create --addr=127.0.0.1:6379 --target=/backups/cache
   cachesrv backup create --target=s3://backups/cache --s3-endpoint=https://minio.example:9000 --keep="7 30d"
   cachesrv backup list --target=/backups/cache
@@ -57,7 +57,7 @@ func addBackupFlags(c *cobra.Command) *backupFlags {
 	flags := c.Flags()
 	flags.StringVar(&f.target, "target", os.Getenv("CACHESRV_BACKUP_TARGET"), "directory or s3://bucket/prefix (environment: CACHESRV_BACKUP_TARGET)")
 	f.account.add(c)
-	flags.BoolVar(&f.account.Instance, "s3-instance-role", false, "ask for the role of the machine or container that this runs on")
+	flags.BoolVar(&f.account.Instance, "s3-instance-role", false, "use the credentials of the instance or container role")
 	return f
 }
 
@@ -72,8 +72,8 @@ func (f *accountFlags) add(c *cobra.Command) {
 	flags.StringVar(&f.Endpoint, "s3-endpoint", "", "host or URL of the S3-compatible service; http:// for one without TLS")
 	flags.StringVar(&f.Region, "s3-region", "", "region of the S3-compatible service")
 	flags.StringVar(&f.Key, "s3-access-key", "", "access key for the S3-compatible service")
-	flags.StringVar(&f.secretFile, "s3-secret-file", "", "file with the secret key that belongs to the access key")
-	flags.StringVar(&f.CAFile, "s3-ca-file", "", "certificates of the authorities that the S3-compatible service may come from")
+	flags.StringVar(&f.secretFile, "s3-secret-file", "", "file that contains the secret access key")
+	flags.StringVar(&f.CAFile, "s3-ca-file", "", "CA certificates for verifying the S3-compatible service")
 }
 
 // whole takes the rest from the file and the environment.
@@ -91,15 +91,15 @@ func (f *accountFlags) whole() (backup.Account, error) {
 // addTransferFlags adds those of commands that move data.
 func (f *backupFlags) addTransferFlags(c *cobra.Command) {
 	flags := c.Flags()
-	flags.StringVar(&f.rate, "rate", "", "bytes a second at most (20mb)")
-	flags.DurationVar(&f.stall, "stall", time.Minute, "give up after so long without a byte; 0: never")
-	flags.StringVar(&f.spool, "spool", "", "directory for data on its way; by default in the user's cache directory")
+	flags.StringVar(&f.rate, "rate", "", "maximum transfer rate in bytes per second (20mb)")
+	flags.DurationVar(&f.stall, "stall", time.Minute, "abort if no data is transferred for this long; 0: never")
+	flags.StringVar(&f.spool, "spool", "", "directory for data in transit; by default in the user's cache directory")
 }
 
 func (f *backupFlags) store() (backup.Store, error) {
 	vfs.OnLack(func(l vfs.Lack) { fmt.Fprintln(os.Stderr, "warning:", l.Missing) })
 	if f.target == "" {
-		return nil, errors.New("say with --target where the backups are: a directory or s3://bucket/prefix")
+		return nil, errors.New("--target is required: a directory or s3://bucket/prefix")
 	}
 	account, err := f.account.whole()
 	if err != nil {
@@ -224,13 +224,13 @@ func yesNo(b bool) string {
 func backupDelete() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "delete ID...",
-		Short: "Remove backups, whole or not",
+		Short: "Delete complete or incomplete backups",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return errors.New("backup delete takes the names of backups (see cachesrv backup list)")
 			}
 			if slices.Contains(args, "latest") {
-				return errors.New("backup delete does not take latest, which may be another one by now: name the backup (see cachesrv backup list)")
+				return errors.New("backup delete does not take latest, since a newer backup may have appeared: name the backup (see cachesrv backup list)")
 			}
 			return nil
 		},

@@ -36,30 +36,30 @@ func backupCreate() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "create",
 		Short: "Back up a running server, or a data directory",
-		Long: `Back up a running server: it sends a snapshot as of now while it goes on serving, as for redis-cli --rdb; any redis
-will do. The snapshot is read in full, and only what a server could load is sent to the target. With --dir the files of a data
-directory that no server uses are taken as they are.
+		Long: `Back up a running server. It sends a point-in-time snapshot while it keeps serving, as for redis-cli --rdb, so any Redis
+server works. The snapshot is fully validated before it is uploaded to the target. With --dir, the files of a data
+directory that no server is using are copied unchanged.
 
-A transfer that failed goes on with --resume: the snapshot lies in the spool until all of it has arrived.`,
+Use --resume to continue a failed transfer: the snapshot stays in the spool directory until the upload completes.`,
 		Args: noArguments,
 	}
 	f := &createFlags{backupFlags: addBackupFlags(c), layout: backup.Layout{LogDir: "appendonlydir", Log: "appendonly.aof", Snapshot: "dump.rdb", Lock: backup.LogLock}}
 	f.addTransferFlags(c)
 	flags := c.Flags()
 	flags.StringVar(&f.addr, "addr", "127.0.0.1:6379", "address of the server: host:port, or redis://user:password@host:port (rediss:// for TLS)")
-	flags.StringVar(&f.socket, "socket", "", "unix socket of the server, in place of an address")
-	flags.StringVar(&f.user, "user", "", "name to log in with")
-	flags.StringVar(&f.password, "password", "", "password; better in the environment as REDISCLI_AUTH")
+	flags.StringVar(&f.socket, "socket", "", "unix socket of the server, instead of an address")
+	flags.StringVar(&f.user, "user", "", "user name for authentication")
+	flags.StringVar(&f.password, "password", "", "password; prefer the REDISCLI_AUTH environment variable")
 	f.secure.add(flags)
-	flags.StringVar(&f.dir, "dir", "", "data directory to back up, in place of a server")
+	flags.StringVar(&f.dir, "dir", "", "data directory to back up, instead of a server")
 	flags.StringVar(&f.layout.LogDir, "appenddirname", f.layout.LogDir, "directory of the append-only file in --dir")
 	flags.StringVar(&f.layout.Log, "appendfilename", f.layout.Log, "name of the append-only file")
 	flags.StringVar(&f.layout.Snapshot, "dbfilename", f.layout.Snapshot, "name of the snapshot in --dir")
-	flags.StringVar(&f.partSize, "part-size", "32mb", "size of the parts that are sent")
-	flags.StringVar(&f.keep, "keep", "", "then remove older backups: how many stay (7), how long (30d), or both (\"7 30d\")")
-	flags.BoolVar(&f.resume, "resume", false, "go on with the transfer that failed")
-	flags.BoolVar(&f.unchecked, "no-check", false, "send the snapshot without reading it")
-	f.key = addKeyFlags(c, "encryption-", "the key to encrypt with")
+	flags.StringVar(&f.partSize, "part-size", "32mb", "size of each uploaded part")
+	flags.StringVar(&f.keep, "keep", "", "afterwards delete older backups, keeping a count (7), an age (30d), or both (\"7 30d\")")
+	flags.BoolVar(&f.resume, "resume", false, "resume a failed transfer")
+	flags.BoolVar(&f.unchecked, "no-check", false, "upload the snapshot without validating it")
+	f.key = addKeyFlags(c, "encryption-", "the encryption key")
 	c.MarkFlagsMutuallyExclusive("dir", "socket", "resume")
 	c.RunE = func(c *cobra.Command, _ []string) error { return f.run(c) }
 	return c
@@ -93,7 +93,7 @@ func (f *createFlags) run(c *cobra.Command) error {
 	sent, err := d.Upload(ctx, store, meter)
 	bar.end()
 	if err != nil {
-		return fmt.Errorf("%w\nNothing is lost: with --resume and the same --target the transfer goes on", err)
+		return fmt.Errorf("%w\nNothing is lost: run again with --resume and the same --target to continue the transfer", err)
 	}
 	m := d.Manifest
 	fmt.Fprintf(c.OutOrStdout(), "%s in %s: %s, %s keys, %s sent\n", m.ID, store, sizeText(m.Size), keysText(m.Keys), sizeText(sent))
@@ -117,7 +117,7 @@ func (f *createFlags) draft(ctx context.Context, store backup.Store, meter *back
 	if f.resume {
 		d, err := spool.Open(store.String())
 		if err == nil && d == nil {
-			err = fmt.Errorf("%s holds no transfer to %s to go on with", spool.Dir, store)
+			err = fmt.Errorf("%s holds no transfer to %s that can be resumed", spool.Dir, store)
 		}
 		return d, nil, err
 	}

@@ -20,8 +20,8 @@ import (
 func backupVerify() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "verify ID",
-		Short: "Fetch a backup, compare every hash and read all data in it",
-		Long:  "Fetch a backup, compare every hash and read all data in it, as a restore does. It needs the room of the backup in the spool.",
+		Short: "Download a backup, verify its checksums and validate its data",
+		Long:  "Download a backup, verify its checksums and validate its data, as a restore does. The spool directory needs space for the whole backup.",
 		Args:  oneBackup,
 	}
 	f := addBackupFlags(c)
@@ -45,19 +45,19 @@ func backupVerify() *cobra.Command {
 func backupRestore() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "restore ID",
-		Short: "Make a data directory from a backup",
+		Short: "Restore a backup into a data directory",
 		Args:  oneBackup,
 	}
 	f := addBackupFlags(c)
 	f.addTransferFlags(c)
-	f.key = addKeyFlags(c, "encryption-", "the key, if the backup is encrypted: then what was restored is read in full")
-	out := c.Flags().String("out", "", "data directory to make; it must be missing or empty")
-	force := c.Flags().Bool("force", false, "also into a directory that is not empty, over a snapshot that is there")
-	snapshot := c.Flags().String("dbfilename", backup.SnapshotName, "name for the snapshot")
-	logDir := c.Flags().String("appenddirname", "appendonlydir", "directory of the append-only file that must not be there")
+	f.key = addKeyFlags(c, "encryption-", "the key, if the backup is encrypted; with it the restored data is fully validated")
+	out := c.Flags().String("out", "", "data directory to create; it must not exist or be empty")
+	force := c.Flags().Bool("force", false, "restore into a non-empty directory, overwriting an existing snapshot")
+	snapshot := c.Flags().String("dbfilename", backup.SnapshotName, "file name of the restored snapshot")
+	logDir := c.Flags().String("appenddirname", "appendonlydir", "name of the append-only file's directory, which must not exist")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if *out == "" {
-			return errors.New("say with --out where the data directory goes")
+			return errors.New("--out is required: the data directory to create")
 		}
 		if filepath.Base(*snapshot) != *snapshot {
 			return fmt.Errorf("--dbfilename=%s: must be a name without a path", *snapshot)
@@ -110,7 +110,7 @@ func lockForRestore(out, snapshot, logDir string, force bool) (locks heldLocks, 
 		}
 	}
 	if others > 0 && !force {
-		return locks, fmt.Errorf("%s is not empty; --force restores into it all the same", out)
+		return locks, fmt.Errorf("%s is not empty; use --force to restore into it anyway", out)
 	}
 	if logs, err := os.ReadDir(filepath.Join(out, logDir)); err == nil && len(logs) > 0 {
 		return locks, fmt.Errorf("%s holds an append-only file, which a server would load in place of the backup: move it away first", filepath.Join(out, logDir))
@@ -182,7 +182,7 @@ func (f *backupFlags) fetch(c *cobra.Command, id, dir string, rename func(string
 		return err
 	}
 	if m.Encrypted && files == vfs.OS {
-		fmt.Fprintf(c.OutOrStdout(), "%s %s: %s, all hashes are right. It is encrypted, and without a key the data was not read\n", m.ID, outcome, sizeText(m.Size))
+		fmt.Fprintf(c.OutOrStdout(), "%s %s: %s, all checksums match. The data was not validated because it is encrypted and no key was given\n", m.ID, outcome, sizeText(m.Size))
 		return nil
 	}
 	if !m.Encrypted {
@@ -195,9 +195,9 @@ func (f *backupFlags) fetch(c *cobra.Command, id, dir string, rename func(string
 	if m.Keys != nil && *m.Keys != found.Keys {
 		return fmt.Errorf("backup %s has %d keys, and its manifest says %d", m.ID, found.Keys, *m.Keys)
 	}
-	fmt.Fprintf(c.OutOrStdout(), "%s %s: %s, all hashes are right, %d keys and %d records of a log were read\n", m.ID, outcome, sizeText(m.Size), found.Keys, found.Records)
+	fmt.Fprintf(c.OutOrStdout(), "%s %s: %s, all checksums match, %d keys and %d AOF records were read\n", m.ID, outcome, sizeText(m.Size), found.Keys, found.Records)
 	if found.Modules > 0 {
-		fmt.Fprintf(c.OutOrStdout(), "warning: %d records of modules that are not here; a start leaves them out\n", found.Modules)
+		fmt.Fprintf(c.OutOrStdout(), "warning: %d records of unsupported modules will be skipped at startup\n", found.Modules)
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ func checkRDB() *cobra.Command {
 	keys := keyFlags{}
 	c := &cobra.Command{
 		Use:     "rdb FILE",
-		Short:   "Read a snapshot in full: its structure, every value in it, its checksum",
+		Short:   "Validate a snapshot: its structure, every value and its checksum",
 		Example: "  cachesrv check rdb /var/lib/cachesrv/dump.rdb",
 		Args:    oneFile("check rdb"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -46,7 +46,7 @@ func checkRDB() *cobra.Command {
 			defer f.Close()
 			s, err := redis.NewFileCheck().Snapshots().Check(f)
 			if err != nil {
-				return fmt.Errorf("%s: %w (%d keys before that are good)", args[0], err, s.Total())
+				return fmt.Errorf("%s: %w (the preceding %d keys are valid)", args[0], err, s.Total())
 			}
 			fmt.Fprintf(c.OutOrStdout(), "%s: ok\n", args[0])
 			tellSummary(c, &s)
@@ -68,14 +68,14 @@ func tellSummary(c *cobra.Command, s *rdb.Summary) {
 	fmt.Fprintf(out, "  strings %d, lists %d, sets %d, sorted sets %d, hashes %d, streams %d\n", s.Keys[rdb.String], s.Keys[rdb.List], s.Keys[rdb.Set],
 		s.Keys[rdb.SortedSet], s.Keys[rdb.Hash], s.Keys[rdb.Stream])
 	if s.Libraries > 0 {
-		fmt.Fprintf(out, "  %d libraries of functions\n", s.Libraries)
+		fmt.Fprintf(out, "  %d function libraries\n", s.Libraries)
 	}
 	if s.ModuleRecords > 0 {
-		fmt.Fprintf(out, "  warning: %d records of modules that are not here; a start leaves them out\n", s.ModuleRecords)
+		fmt.Fprintf(out, "  warning: %d records of unsupported modules will be skipped at startup\n", s.ModuleRecords)
 	}
 	tellOdd(out, s)
 	if s.MoreBehind {
-		fmt.Fprintln(out, "  warning: there are bytes behind its end")
+		fmt.Fprintln(out, "  warning: trailing bytes after the end of the snapshot")
 	}
 }
 
@@ -85,10 +85,10 @@ const usualDatabases = 16
 // tellOdd warns of what a start goes over, or wants a setting for.
 func tellOdd(out io.Writer, s *rdb.Summary) {
 	for _, odd := range s.OddOnes {
-		fmt.Fprintf(out, "  warning: %s by a start\n", odd)
+		fmt.Fprintf(out, "  warning: %s at startup\n", odd)
 	}
 	if more := s.Odd - len(s.OddOnes); more > 0 {
-		fmt.Fprintf(out, "  warning: %d more of that kind\n", more)
+		fmt.Fprintf(out, "  warning: %d more warnings of this kind\n", more)
 	}
 	if s.Highest >= usualDatabases {
 		fmt.Fprintf(out, "  warning: it has keys in database %d: start with databases %d or more\n", s.Highest, s.Highest+1)

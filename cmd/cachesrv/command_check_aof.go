@@ -24,11 +24,12 @@ func checkAOF() *cobra.Command {
 	fix, yes, keys := false, false, keyFlags{}
 	c := &cobra.Command{
 		Use:   "aof MANIFEST|FILE",
-		Short: "Read an append-only file in full: its manifest, every record, every checksum",
-		Long: "Aof reads an append-only file in full: all files that a manifest lists, or a single one.\n\n" +
-			"With --fix it cuts off what is behind the last whole record. A torn end, which was never acknowledged, goes without a\n" +
-			"question. Where records are lost it asks first, and a script has to say --yes; make a copy before. What is whole, but not\n" +
-			"understood here, is never cut. Of the files of a manifest only the last is cut: a hole in the middle cannot be mended.",
+		Short: "Validate an append-only file: its manifest, every record and every checksum",
+		Long: "Validate an append-only file: all files listed in a manifest, or a single file.\n\n" +
+			"With --fix, the file is truncated after the last complete record. A torn tail, which was never acknowledged, is removed\n" +
+			"without confirmation. If records would be lost, the command asks first (scripts must pass --yes); make a copy beforehand.\n" +
+			"Complete records with unsupported commands are never removed. Only the last file of a manifest can be truncated: a gap in\n" +
+			"the middle cannot be repaired.",
 		Example: "  cachesrv check aof /var/lib/cachesrv/appendonlydir/appendonly.aof.manifest\n  cachesrv check aof --fix appendonly.aof.3.incr.aof",
 		Args:    oneFile("check aof"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -45,8 +46,8 @@ func checkAOF() *cobra.Command {
 		},
 	}
 	keys = addKeyFlags(c, "", "the key, if the file is encrypted")
-	c.Flags().BoolVar(&fix, "fix", false, "cut off what is behind the last whole record")
-	c.Flags().BoolVar(&yes, "yes", false, "with --fix: do not ask before records are lost")
+	c.Flags().BoolVar(&fix, "fix", false, "truncate the file after the last complete record")
+	c.Flags().BoolVar(&yes, "yes", false, "with --fix: discard records without confirmation")
 	return c
 }
 
@@ -61,7 +62,7 @@ type logCheck struct {
 
 // agrees asks; where nobody answers, that is a no.
 func agrees(c *cobra.Command, lost int64) bool {
-	fmt.Fprintf(c.OutOrStdout(), "  Cut off %d bytes, and lose what is in them? [y/N] ", lost)
+	fmt.Fprintf(c.OutOrStdout(), "  Truncate %d bytes and lose the records in them? [y/N] ", lost)
 	var answer string
 	_, _ = fmt.Fscanln(c.InOrStdin(), &answer)
 	return strings.EqualFold(answer, "y") || strings.EqualFold(answer, "yes")
@@ -74,7 +75,7 @@ func (k *logCheck) manifest(path string) error {
 	if err != nil {
 		return config.Cause(err)
 	}
-	fmt.Fprintf(k.out, "%s: ok, %d files and %d that are kept though they are not in use\n", path, len(m.Files())-len(m.History), len(m.History))
+	fmt.Fprintf(k.out, "%s: ok, %d files in use and %d history files\n", path, len(m.Files())-len(m.History), len(m.History))
 	files := m.Files()[:len(m.Files())-len(m.History)]
 	last := len(files) - 1
 	for last > 0 {
@@ -161,27 +162,27 @@ func (k *logCheck) damaged(f vfs.File, path string, res *aof.Result, last bool) 
 	k.tell(res)
 	lost := res.Size - res.Good
 	if res.Unknown {
-		fmt.Fprintf(k.out, "  Nothing is broken: the record is whole, and so is what follows it. A server that knows the command can read the file.\n")
-		return fmt.Errorf("the append-only file has a command that is not known here: %w", why)
+		fmt.Fprintf(k.out, "  The file is not damaged: this record and those after it are complete. A server that supports the command can load it.\n")
+		return fmt.Errorf("the append-only file contains an unsupported command: %w", why)
 	}
-	kind := "a torn end: what was acknowledged is there, and a start with aof-load-truncated yes cuts it off by itself"
+	kind := "a torn tail: all acknowledged writes are intact, and with aof-load-truncated yes the server truncates it at startup"
 	if !res.Torn {
-		kind = "more than a torn end: records that were on the disk are behind it or in it"
+		kind = "more than a torn tail: it affects records that had been synced to disk"
 	}
-	fmt.Fprintf(k.out, "  good up to offset %d; %d bytes are behind that. This is %s.\n", res.Good, lost, kind)
+	fmt.Fprintf(k.out, "  valid up to offset %d, followed by %d bytes. This is %s.\n", res.Good, lost, kind)
 	switch {
 	case !k.fix:
-		return fmt.Errorf("%w: with --fix its end can be cut off", errDamagedLog)
+		return fmt.Errorf("%w: use --fix to truncate it", errDamagedLog)
 	case !last:
-		return fmt.Errorf("%w: it is not the last one, so nothing was cut off", errDamagedLog)
+		return fmt.Errorf("%w: it is not the last file, so nothing was truncated", errDamagedLog)
 	case !res.Torn && res.Good == 0:
-		return fmt.Errorf("%w: nothing of it can be read, so it may be no append-only file at all, and nothing was cut off", errDamagedLog)
+		return fmt.Errorf("%w: no record is readable, so it may not be an append-only file; nothing was truncated", errDamagedLog)
 	case !res.Torn && !k.agreed(lost):
-		return fmt.Errorf("%w: nothing was cut off, since records would be lost. Say --yes if they may be", errDamagedLog)
+		return fmt.Errorf("%w: nothing was truncated, because records would be lost. Pass --yes to discard them", errDamagedLog)
 	}
 	if err := errors.Join(f.Truncate(res.Good), f.Sync()); err != nil {
 		return err
 	}
-	fmt.Fprintf(k.out, "  cut off at offset %d\n", res.Good)
+	fmt.Fprintf(k.out, "  truncated at offset %d\n", res.Good)
 	return nil
 }

@@ -19,8 +19,8 @@ import (
 func clusterCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "cluster",
-		Short: "Make a cluster of servers, look at it, and change its size",
-		Long: `Make a cluster of servers that run with --cluster-enabled=yes, look at it, and change its size while it is in use.
+		Short: "Create, inspect and resize a cluster",
+		Long: `Create a cluster from servers that run with --cluster-enabled=yes, inspect it, and resize it online.
 
 redis-cli --cluster works as well.`,
 		Example: `  cachesrv cluster create 10.0.0.1:6379 10.0.0.2:6379 10.0.0.3:6379 10.0.0.4:6379 10.0.0.5:6379 10.0.0.6:6379 --replicas=1
@@ -83,7 +83,7 @@ func (s *clusterView) find(name string) (*clusterNode, error) {
 	if i >= 0 {
 		return s.nodes[i], nil
 	}
-	return nil, fmt.Errorf("%s is no node of this cluster: cachesrv cluster status lists them", name)
+	return nil, fmt.Errorf("%s is not a node of this cluster: cachesrv cluster status lists the nodes", name)
 }
 
 // at sends one request to a node.
@@ -99,7 +99,7 @@ func (s *clusterView) at(address string, words ...string) (any, error) {
 func clusterStatus() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "status [address]",
-		Short: "Show the servers of a cluster, and what is wrong with it; status 1 if anything is",
+		Short: "Show the nodes of a cluster and any problems; exit status 1 if there are problems",
 		Args:  cobra.MaximumNArgs(1),
 	}
 	f := addClusterFlags(c, true)
@@ -168,10 +168,10 @@ func (s *clusterView) status() error {
 		return err
 	case !strings.Contains(info, "cluster_raft_leader:\r"):
 		if served < core.SlotCount {
-			wrong = append(wrong, fmt.Sprintf("%d of %d slots are served by nobody: cachesrv cluster rebalance shares them out", core.SlotCount-served, core.SlotCount))
+			wrong = append(wrong, fmt.Sprintf("%d of %d slots are unassigned: run cachesrv cluster rebalance to assign them", core.SlotCount-served, core.SlotCount))
 		}
 	default: // this node may not even know who served what
-		wrong = append(wrong, "nothing can be decided, since more than half of the servers that do so do not answer. If they are gone for good: CLUSTER FAILOVER TAKEOVER, sent to one that is left")
+		wrong = append(wrong, "no quorum, so nothing can be decided: a majority of the Raft voters is unreachable. If they are permanently lost, send CLUSTER FAILOVER TAKEOVER to a surviving node")
 	}
 	if len(wrong) > 0 {
 		s.say("")
@@ -197,12 +197,12 @@ func clusterAdd() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "add address",
 		Short: "Add an empty server to a cluster",
-		Long: `Add an empty server to a cluster: as a replica with --replica-of, else as a primary, which serves slots after
-cachesrv cluster rebalance.`,
+		Long: `Add an empty server to a cluster: as a replica with --replica-of, otherwise as a primary. Run cachesrv cluster rebalance
+to assign slots to a new primary.`,
 		Args: oneAddress,
 	}
 	f := addClusterFlags(c, true)
-	of := c.Flags().String("replica-of", "", "address of the primary that it is to follow")
+	of := c.Flags().String("replica-of", "", "address of the primary to replicate")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		s, err := f.open(c.OutOrStdout(), f.addr)
 		if err != nil {
@@ -264,7 +264,7 @@ func (s *clusterView) add(address, of string) error {
 func clusterRemove() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "remove address",
-		Short: "Take a server out of a cluster; its slots move to the others first",
+		Short: "Remove a server from a cluster, after migrating its slots to the other primaries",
 		Args:  oneAddress,
 	}
 	f := addClusterFlags(c, true)
@@ -309,9 +309,9 @@ func (s *clusterView) remove(name string) error {
 	if err := s.forget(n); err != nil && len(s.nodes) > 1 { // it may have left without the others knowing
 		return err
 	}
-	s.say("%s is out of the cluster", n.address)
+	s.say("%s has been removed from the cluster", n.address)
 	if n.down && len(n.slots) > 0 {
-		s.say("Its %d slots are served by nobody now: cachesrv cluster rebalance shares them out, empty", len(n.slots))
+		s.say("Its %d slots are now unassigned: run cachesrv cluster rebalance to assign them, without data", len(n.slots))
 	}
 	return nil
 }

@@ -48,12 +48,12 @@ type clusterImport struct {
 func clusterImportCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "import address",
-		Short: "Take over the data of a running Redis Cluster, and follow its changes until clients change over",
-		Long: `Take over the data of a running Redis Cluster. address is any of its nodes; --addr is any node of the new cluster, which may have
-another number of primaries. Clients of the old cluster go on meanwhile.
+		Short: "Import the data of a running Redis Cluster, and replicate its changes until cutover",
+		Long: `Import the data of a running Redis Cluster. address is any of its nodes; --addr is any node of the new cluster, which may have
+a different number of primaries. The old cluster keeps serving its clients during the import.
 
-All data is copied, and changes follow. When you press Enter, or at once with --finish, writes to the old cluster wait, the last changes
-are copied, and the two are compared. Then have your clients use the new cluster.`,
+All data is copied, then changes are replicated. When you press Enter, or immediately with --finish, writes to the old cluster are paused, the
+last changes are copied, and the two clusters are compared. Then switch your clients to the new cluster.`,
 		Example: `  cachesrv cluster import 10.0.0.1:6379 --addr=10.0.1.1:6379`,
 		Args:    oneAddress,
 	}
@@ -61,10 +61,10 @@ are copied, and the two are compared. Then have your clients use the new cluster
 	flags := c.Flags()
 	flags.StringVar(&i.from.user, "from-user", "", "user of the old cluster")
 	flags.StringVar(&i.from.password, "from-password", "", "password of the old cluster")
-	fromTLS := flags.Bool("from-tls", false, "speak TLS with the old cluster")
-	flags.DurationVar(&i.pause, "pause", time.Minute, "how long writes to the old cluster wait at the end, for clients to change over")
-	flags.IntVar(&i.check, "check", 1000, "how many keys are compared with their values; all are by their names")
-	finish := flags.Bool("finish", false, "change over as soon as all data is there")
+	fromTLS := flags.Bool("from-tls", false, "connect to the old cluster with TLS")
+	flags.DurationVar(&i.pause, "pause", time.Minute, "how long writes to the old cluster are paused for the cutover")
+	flags.IntVar(&i.check, "check", 1000, "number of keys whose values are compared; all key names are compared")
+	finish := flags.Bool("finish", false, "cut over as soon as all data is copied")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		i.out = c.OutOrStdout()
 		i.from.secure = i.to.secure
@@ -94,7 +94,7 @@ func (i *clusterImport) onEnd(f func()) {
 	i.ends = append(i.ends, f)
 }
 
-var errImportStopped = errors.New("stopped; the old cluster is as it was, and the new one has a part of the data")
+var errImportStopped = errors.New("interrupted; the old cluster is unchanged, and the new one has only part of the data")
 
 func (i *clusterImport) run(ctx context.Context, from string, finish bool, in io.Reader) error {
 	if err := i.plan(from); err != nil {
@@ -120,9 +120,9 @@ func (i *clusterImport) run(ctx context.Context, from string, finish bool, in io
 	if err := i.await(ctx, "copying", func() bool { return i.all(func(s *importShard) bool { return s.follow.Load() }) }); err != nil {
 		return err
 	}
-	i.say("All data has been copied, and changes follow.")
+	i.say("All data has been copied. Replicating changes.")
 	if !finish {
-		i.say("Press Enter to change over.")
+		i.say("Press Enter to cut over.")
 		entered := make(chan struct{})
 		engine.Go("terminal", hclog.Default(), func() { // it ends with the program: nothing interrupts reading from a terminal
 			_, _ = bufio.NewReader(in).ReadString('\n')
@@ -180,7 +180,7 @@ func (i *clusterImport) plan(from string) error {
 			return err
 		}
 		if has.total() > 0 {
-			return fmt.Errorf("%s has data, and only an empty cluster can take over another one: FLUSHALL, sent to each of its primaries, empties it", n.address)
+			return fmt.Errorf("%s has data, but the target cluster must be empty: send FLUSHALL to each of its primaries to empty it", n.address)
 		}
 		if _, err := fresh.at(n.address, "SELECT", strconv.Itoa(highest)); err != nil {
 			return fmt.Errorf("the old cluster uses database %d: start %s with --cluster-databases=%d or more (%w)", highest, n.address, highest+1, err)
@@ -188,7 +188,7 @@ func (i *clusterImport) plan(from string) error {
 	}
 	for slot, owner := range i.owners {
 		if owner == "" {
-			return fmt.Errorf("nobody serves slot %d in the new cluster: cachesrv cluster status shows more", slot)
+			return fmt.Errorf("slot %d is unassigned in the new cluster: run cachesrv cluster status for details", slot)
 		}
 	}
 	for _, n := range old.nodes {
@@ -196,7 +196,7 @@ func (i *clusterImport) plan(from string) error {
 			continue
 		}
 		if i.owners[n.slots[0]] == n.address {
-			return errors.New("both addresses are of the same cluster")
+			return errors.New("both addresses belong to the same cluster")
 		}
 		i.say("%s: %d slots", n.address, len(n.slots))
 		i.shards = append(i.shards, &importShard{c: i, node: n, to: map[string]*pipeline{}})
@@ -254,7 +254,7 @@ func (i *clusterImport) changeOver(ctx context.Context) error {
 		for _, l := range old {
 			_, _ = l.do("CLIENT", "UNPAUSE")
 		}
-		return fmt.Errorf("%w\nWrites to the old cluster go on", err)
+		return fmt.Errorf("%w\nWrites to the old cluster continue", err)
 	}
 	for _, s := range i.shards {
 		l, err := i.from.dial(s.node.address)
@@ -274,19 +274,19 @@ func (i *clusterImport) changeOver(ctx context.Context) error {
 		_, rest, _ := strings.Cut(info, "master_repl_offset:")
 		digits, _, _ := strings.Cut(rest, "\r\n")
 		if ends[s], err = strconv.ParseUint(digits, 10, 64); err != nil {
-			return goBack(fmt.Errorf("%s does not say how far its data is", s.node.address))
+			return goBack(fmt.Errorf("%s did not report its replication offset", s.node.address))
 		}
 	}
 	if err := i.await(ctx, "", func() bool { return i.all(func(s *importShard) bool { return s.offset.Load() >= ends[s] }) }); err != nil {
 		return goBack(err)
 	}
-	i.say("Writes to the old cluster wait until %s. The two clusters are being compared.", until.Format(time.TimeOnly))
+	i.say("Writes to the old cluster are paused until %s. Comparing the two clusters.", until.Format(time.TimeOnly))
 	if err := i.compare(ctx, old); err != nil {
 		return goBack(err)
 	}
 	if time.Now().After(until) {
-		return errors.New("comparing took longer than the writes could wait, so that there may be new ones by now: begin again with a longer --pause, or a smaller --check")
+		return errors.New("the comparison outlasted the write pause, so there may be new writes: start again with a longer --pause or a smaller --check")
 	}
-	i.say("Both have the same data. Have your clients use the new cluster now: what they write to the old one after %s is not copied.", until.Format(time.TimeOnly))
+	i.say("Both have the same data. Switch your clients to the new cluster now: writes to the old one after %s are not copied.", until.Format(time.TimeOnly))
 	return nil
 }

@@ -33,7 +33,7 @@ func configCommand() *cobra.Command {
 func configCheck() *cobra.Command {
 	c := &cobra.Command{
 		Use:     "check FILE",
-		Short:   "Read a configuration file and say whether a server would start with it",
+		Short:   "Check whether a server would start with a configuration file",
 		Example: "  cachesrv config check cachesrv.yaml\n  cachesrv config check /etc/redis/redis.conf\n  cachesrv config check --engine=memcached cache.toml",
 		Args:    oneFile("config check"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -108,7 +108,7 @@ func configShow() *cobra.Command {
 		},
 	}
 	addSettings(c)
-	c.Flags().BoolVar(&changed, "changed", false, "only what is not the default")
+	c.Flags().BoolVar(&changed, "changed", false, "show only settings that differ from the default")
 	c.SetFlagErrorFunc(flagError)
 	return c
 }

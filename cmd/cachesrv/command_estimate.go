@@ -27,11 +27,11 @@ func estimateCommand() *cobra.Command {
 	var f estimateFlags
 	c := &cobra.Command{
 		Use:   "estimate",
-		Short: "Say how much memory, which node type and which hosts a cache will need",
-		Long: `Estimate turns keys, sizes, replicas and traffic into memory, node type and hosts, before there is any traffic.
+		Short: "Estimate the memory, node type and hosts that a cache needs",
+		Long: `Estimate memory, node type and hosts from the expected keys, sizes, replicas and traffic.
 
-It puts some such keys into a store like a server's and weighs them, so its figure is the store's own. A server that
-runs says what its keys really take: CACHESRV TOP, and stats top for memcached.`,
+The command measures sample keys in the same storage engine that the server uses. For the actual usage of a running
+server, use CACHESRV TOP, or stats top for memcached.`,
 		Example: `  cachesrv estimate --keys=20m --key-size=30 --value-size=200-800
   cachesrv estimate --keys=1m --type=hash --elements=20 --value-size=16 --replicas=1 --requests=200k
   cachesrv estimate --engine=memcached --keys=50m --value-size=1000 --host-memory=64gb`,
@@ -41,16 +41,16 @@ runs says what its keys really take: CACHESRV TOP, and stats top for memcached.`
 	flags := c.Flags()
 	flags.StringVar(&f.engine, "engine", "redis", "redis or memcached")
 	flags.StringVar(&f.keys, "keys", "", "number of keys: 500000, 20m")
-	flags.IntVar(&f.keySize, "key-size", 24, "bytes of a key's name")
-	flags.StringVar(&f.valueSize, "value-size", "100", "bytes of a value, or of a collection's element: 100, or 50-500")
+	flags.IntVar(&f.keySize, "key-size", 24, "key size in bytes")
+	flags.StringVar(&f.valueSize, "value-size", "100", "size in bytes of a value or collection element: 100, or 50-500")
 	flags.StringVar(&f.kind, "type", "string", "type of the values: "+strings.Join(estimate.Kinds(), ", "))
-	flags.IntVar(&f.elements, "elements", 10, "elements of a collection")
-	flags.BoolVar(&f.expire, "expire", false, "the keys have an expiry")
-	flags.IntVar(&f.replicas, "replicas", 0, "replicas of each primary")
-	flags.StringVar(&f.requests, "requests", "0", "requests a second: 50000, 200k")
-	flags.IntVar(&f.spare, "spare", 20, "percent of the memory that stays free")
-	flags.StringVar(&f.host, "host-memory", "", "memory of each host, as in 64gb: says how many are needed")
-	flags.BoolVar(&f.json, "json", false, "answer in JSON")
+	flags.IntVar(&f.elements, "elements", 10, "number of elements per collection")
+	flags.BoolVar(&f.expire, "expire", false, "the keys have a TTL")
+	flags.IntVar(&f.replicas, "replicas", 0, "number of replicas per primary")
+	flags.StringVar(&f.requests, "requests", "0", "requests per second: 50000, 200k")
+	flags.IntVar(&f.spare, "spare", 20, "percentage of memory to keep free")
+	flags.StringVar(&f.host, "host-memory", "", "memory per host, such as 64gb, to calculate the number of hosts")
+	flags.BoolVar(&f.json, "json", false, "print the result as JSON")
 	return c
 }
 
@@ -115,7 +115,7 @@ func (f *estimateFlags) read() (d estimate.Data, l estimate.Load, err error) {
 		return d, l, fmt.Errorf("--engine %q: want redis or memcached", f.engine)
 	}
 	if f.keys == "" {
-		return d, l, errors.New("say how many keys there will be, as in --keys=20m")
+		return d, l, errors.New("--keys is required: the expected number of keys, as in --keys=20m")
 	}
 	if l.Keys, err = amount("keys", f.keys); err != nil {
 		return d, l, err

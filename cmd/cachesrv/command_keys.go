@@ -20,7 +20,7 @@ import (
 func keysCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "keys",
-		Short: "Make, change and try the keys that data is encrypted with on the disk",
+		Short: "Manage the keys for encryption at rest",
 		Args:  noArguments,
 		RunE:  func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
@@ -32,7 +32,7 @@ func keysCommand() *cobra.Command {
 func keysCreate() *cobra.Command {
 	return &cobra.Command{
 		Use:     "create FILE",
-		Short:   "Write a new key into a file that must not be there yet",
+		Short:   "Generate a key and write it to a new file",
 		Example: "  cachesrv keys create /etc/cachesrv/data.key\n  cachesrv --encryption-key-file=/etc/cachesrv/data.key",
 		Args:    oneFile("keys create"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -44,7 +44,7 @@ func keysCreate() *cobra.Command {
 			if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 				return err
 			}
-			fmt.Fprintf(c.OutOrStdout(), "%s holds a new key. Keep a copy where the data is not: without the key nobody can read it.\n", args[0])
+			fmt.Fprintf(c.OutOrStdout(), "%s holds a new key. Keep a copy separate from the data, which cannot be read without it.\n", args[0])
 			return nil
 		},
 	}
@@ -59,15 +59,15 @@ type keyFlags struct {
 func addKeyFlags(c *cobra.Command, prefix, what string) keyFlags {
 	return keyFlags{
 		prefix,
-		c.Flags().String(prefix+"key-file", "", "file of "+what),
-		c.Flags().String(prefix+"key-command", "", "command of "+what),
+		c.Flags().String(prefix+"key-file", "", "file that contains "+what),
+		c.Flags().String(prefix+"key-command", "", "command that wraps and unwraps with "+what),
 	}
 }
 
 func (k keyFlags) key(what string) (crypt.Wrapper, error) {
 	w, err := keyFrom(*k.file, *k.command)
 	if err == nil && w == nil {
-		err = errors.New("say which " + what + " with --" + k.prefix + "key-file or --" + k.prefix + "key-command")
+		err = errors.New("specify the " + what + " with --" + k.prefix + "key-file or --" + k.prefix + "key-command")
 	}
 	return w, err
 }
@@ -84,24 +84,24 @@ func (k keyFlags) files(dir string) (vfs.FS, error) {
 func keysRotate() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "rotate",
-		Short: "Wrap the data keys of a directory with another key; no data is touched",
-		Long: `Wrap the data keys of a directory with another key. No data is touched, and a server may run meanwhile; give it
-the new key for its next start.
+		Short: "Rewrap the data keys of a directory with a new key, without rewriting data",
+		Long: `Rewrap the data keys of a directory with a new key. No data is rewritten, and the server may keep running; configure
+the new key before its next start.
 
-Who had the old key and a copy of ` + crypt.RingName + ` can still read what is under the present data keys. --fresh adds a data
-key for everything that is written from the next start on.`,
+Anyone who has the old key and a copy of ` + crypt.RingName + ` can still read data encrypted with the current data keys. --fresh adds a data
+key for everything that is written after the next start.`,
 		Example: "  cachesrv keys rotate --dir=/var/lib/cachesrv --key-file=old.key --new-key-file=new.key",
 		Args:    noArguments,
 	}
 	dir := c.Flags().String("dir", ".", "data directory")
-	fresh := c.Flags().Bool("fresh", false, "add a data key for files to come")
-	old, next := addKeyFlags(c, "", "the present key"), addKeyFlags(c, "new-", "the next key")
+	fresh := c.Flags().Bool("fresh", false, "add a new data key for future files")
+	old, next := addKeyFlags(c, "", "the current key"), addKeyFlags(c, "new-", "the new key")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		before, err := old.key("present key")
+		before, err := old.key("current key")
 		if err != nil {
 			return err
 		}
-		after, err := next.key("next key")
+		after, err := next.key("new key")
 		if err != nil {
 			return err
 		}
@@ -118,11 +118,11 @@ key for everything that is written from the next start on.`,
 func keysConvert(encrypt bool) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "encrypt",
-		Short: "Encrypt the snapshots and the append-only file that a directory holds; the server must not run",
+		Short: "Encrypt the snapshots and the append-only file in a directory; stop the server first",
 		Args:  noArguments,
 	}
 	if !encrypt {
-		c.Use, c.Short = "decrypt", "Turn encrypted files of a directory into plain ones; the server must not run"
+		c.Use, c.Short = "decrypt", "Decrypt the files in a directory; stop the server first"
 	}
 	dir := c.Flags().String("dir", ".", "data directory")
 	sub := c.Flags().String("appenddirname", "appendonlydir", "directory of the append-only file in --dir")

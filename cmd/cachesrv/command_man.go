@@ -88,7 +88,7 @@ func manualPage(c *cobra.Command) string {
 	switch {
 	case takesSettings && c.HasParent():
 		p.paragraph()
-		p.text("All settings of cachesrv(1) are options too.")
+		p.text("Every setting of cachesrv(1) is also accepted as an option.")
 	case takesSettings:
 		p.settings()
 	}

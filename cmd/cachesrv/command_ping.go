@@ -26,12 +26,12 @@ const pingPatience = 5 * time.Second
 func pingCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "ping [address]",
-		Short: "Ask a server whether it works: status 0 if it does, else 1 and the reason",
-		Long: `Ask a server whether it works: status 0 if it does, else 1 and the reason.
+		Short: "Check a server's health: exit status 0 if healthy, otherwise 1 with the reason",
+		Long: `Check a server's health: exit status 0 if healthy, otherwise 1 with the reason.
 
-An address is host:port or the path of a unix socket; tls:// in front of the former is for TLS. Without one the server is found by
-the settings it was started with: the same flags, environment and configuration file. In a container whose main process is the
-server, its flags are known.`,
+An address is host:port, tls://host:port or the path of a unix socket. Without an address, the server is located from
+its settings: pass the same flags, environment and configuration file. In a container whose main process is the
+server, its flags are detected automatically.`,
 		Example: `  cachesrv ping
   cachesrv ping 10.0.0.7:11211
   cachesrv ping /run/cachesrv.sock
@@ -77,7 +77,7 @@ func pingOf(s *config.Settings, args []string) (*ping, error) {
 	case len(args) == 1:
 		address, asked := strings.CutPrefix(args[0], "tls://")
 		if strings.Contains(address, "://") || strings.Contains(address, "@") && !strings.Contains(address, "/") {
-			return nil, errors.New("an address is host:port, tls://host:port or the path of a socket; a password goes into REDISCLI_AUTH")
+			return nil, errors.New("the address must be host:port, tls://host:port or the path of a socket; set a password in REDISCLI_AUTH")
 		}
 		p.address, secure = address, secure || asked
 		p.either = s.Source("engine").Layer == config.FromDefault
@@ -107,7 +107,7 @@ func pingOf(s *config.Settings, args []string) (*ping, error) {
 			p.address = filepath.Join(s.Get("dir"), p.address)
 		}
 	default:
-		return nil, errors.New("the settings leave the port to the system: say the address, as in cachesrv ping 127.0.0.1:7000")
+		return nil, errors.New("the port is chosen by the system: specify the address, as in cachesrv ping 127.0.0.1:7000")
 	}
 	if !p.memcached {
 		if p.password = s.Get("requirepass"); p.password == "" {
@@ -220,7 +220,7 @@ func redisSays(answer string) error {
 	if answer == "" {
 		return nil
 	}
-	return fmt.Errorf("it answers %q", strings.TrimPrefix(answer, "-"))
+	return fmt.Errorf("unexpected reply %q", strings.TrimPrefix(answer, "-"))
 }
 
 // memcachedWorks judges the answer to version. A server that wants to know first who asks works too.
@@ -233,7 +233,7 @@ func memcachedWorks(answer string, err error) (string, error) {
 	case strings.HasPrefix(answer, "CLIENT_ERROR unauthenticated"):
 		return "it works, and wants a password for more", nil
 	}
-	return "", fmt.Errorf("it answers %q", answer)
+	return "", fmt.Errorf("unexpected reply %q", answer)
 }
 
 // binaryWorks asks for the version in a frame. Any answer in a frame will do: it may say that a password comes first.
@@ -246,7 +246,7 @@ func binaryWorks(conn net.Conn) (string, error) {
 		return "", err
 	}
 	if frame[0] != 0x81 {
-		return "", errors.New("it does not speak memcached's binary protocol")
+		return "", errors.New("the server does not support the memcached binary protocol")
 	}
 	return "it works", nil
 }

@@ -43,7 +43,7 @@ func TestPing(t *testing.T) {
 		"memcached, TLS": {
 			[]string{"--engine=memcached", "--port=" + port, "--enable-ssl", "--ssl-chain-cert=" + cert, "--ssl-key=" + key}, nil, 0, "VERSION ",
 		},
-		"the wrong protocol":              {[]string{"--engine=memcached", "--port=" + port}, []string{"--engine=redis", "127.0.0.1:" + port}, 1, "it answers"},
+		"the wrong protocol":              {[]string{"--engine=memcached", "--port=" + port}, []string{"--engine=redis", "127.0.0.1:" + port}, 1, "unexpected reply"},
 		"memcached, by its address alone": {[]string{"--engine=memcached", "--port=" + port}, alone, 0, "VERSION "},
 		"nobody":                          {nil, []string{"127.0.0.1:" + freePort(t)}, 1, "Connection refused"},
 	} {

@@ -24,12 +24,12 @@ func restoreCommand() *cobra.Command {
 	f := &rewindFlags{names: rewind.Usual()}
 	c := &cobra.Command{
 		Use:   "restore",
-		Short: "Build a data directory as of an earlier moment from an append-only file",
-		Long: `Build a new data directory as of an earlier moment from the append-only file of another one. The old directory is only
-read, and a server may be running on it.
+		Short: "Restore a data directory to a point in time from an append-only file",
+		Long: `Create a data directory at an earlier point in time from the append-only file of another directory. The source directory is
+only read, and a server may be running on it.
 
-How far back that goes: to the last rewrite of the log, or further with aof-history-seconds, which keeps what
-rewrites replace. Moments in time need aof-timestamp-enabled or aof-history-seconds while the log is written.`,
+You can restore back to the last AOF rewrite, or further with aof-history-seconds, which keeps the files that rewrites
+replace. Restoring by time requires that aof-timestamp-enabled or aof-history-seconds was set when the log was written.`,
 		Example: `  cachesrv restore --dir=/var/lib/cachesrv --list
   cachesrv restore --dir=/var/lib/cachesrv --out=/var/lib/cachesrv-before --to=2026-11-23T10:15:30Z
   cachesrv restore --dir=/var/lib/cachesrv --out=/var/lib/cachesrv-before --before-command=FLUSHALL`,
@@ -38,22 +38,22 @@ rewrites replace. Moments in time need aof-timestamp-enabled or aof-history-seco
 	}
 	flags := c.Flags()
 	flags.StringVar(&f.dir, "dir", "", "data directory to read")
-	flags.StringVar(&f.out, "out", "", "data directory to make; it must be missing or empty")
+	flags.StringVar(&f.out, "out", "", "data directory to create; it must not exist or be empty")
 	flags.StringVar(&f.to, "to", "", "time: 2026-11-23T10:15:30Z, 2026-11-23 10:15:30 (local time), seconds since 1970, or latest")
-	flags.StringVar(&f.offset, "at-offset", "", "FILE:OFFSET in an increment; a record that goes over it is left out")
-	flags.StringVar(&f.command, "before-command", "", "the last place before this command, with its first arguments if need be")
-	flags.BoolVar(&f.list, "list", false, "tell what can be restored")
+	flags.StringVar(&f.offset, "at-offset", "", "FILE:OFFSET in an incremental AOF file; a record that spans the offset is excluded")
+	flags.StringVar(&f.command, "before-command", "", "restore to the last point before this command, optionally with its first arguments")
+	flags.BoolVar(&f.list, "list", false, "list the available restore points")
 	flags.StringVar(&f.names.LogDir, "appenddirname", f.names.LogDir, "directory of the append-only file in the data directory")
 	flags.StringVar(&f.names.Log, "appendfilename", f.names.Log, "name of the append-only file")
 	flags.StringVar(&f.names.Snapshot, "dbfilename", f.names.Snapshot, "name of the snapshot")
-	f.key = addKeyFlags(c, "encryption-", "the key, if the data is encrypted; the new directory is as well")
+	f.key = addKeyFlags(c, "encryption-", "the key, if the data is encrypted; the new directory is then encrypted too")
 	c.MarkFlagsMutuallyExclusive("to", "at-offset", "before-command", "list")
 	return c
 }
 
 func (f *rewindFlags) run(c *cobra.Command) error {
 	if f.dir == "" {
-		return errors.New("say with --dir which data directory to read")
+		return errors.New("--dir is required: the data directory to read")
 	}
 	files, err := f.key.files(f.dir)
 	if err != nil {
@@ -95,7 +95,7 @@ func (f *rewindFlags) moment() (rewind.Moment, error) {
 		return rewind.Moment{}, nil
 	}
 	if f.out == "" {
-		return rewind.Moment{}, errors.New("say with --out where the new data directory goes")
+		return rewind.Moment{}, errors.New("--out is required: the data directory to create")
 	}
 	switch {
 	case f.to != "":
@@ -105,7 +105,7 @@ func (f *rewindFlags) moment() (rewind.Moment, error) {
 	case f.command != "":
 		return rewind.Before(f.command)
 	}
-	return rewind.Moment{}, errors.New("say which moment: --to, --at-offset or --before-command (--list tells what there is)")
+	return rewind.Moment{}, errors.New("specify a restore point with --to, --at-offset or --before-command (--list shows what is available)")
 }
 
 // tell says what was done, and how a server starts with it.
@@ -124,7 +124,7 @@ func (f *rewindFlags) tell(c *cobra.Command, p *rewind.Plan) {
 	}
 	fmt.Fprintf(out, "%d records", p.Records)
 	if p.Last > 0 {
-		fmt.Fprintf(out, ", the last ones of %s", rewind.Text(p.Last))
+		fmt.Fprintf(out, ", the last from %s", rewind.Text(p.Last))
 	}
 	fmt.Fprintf(out, "; %d later records are left out\n", p.Left)
 	if n := len(p.Incrs); n > 0 {

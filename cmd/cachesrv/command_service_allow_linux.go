@@ -15,11 +15,11 @@ func serviceAllowCommand() *cobra.Command {
 	var endpoint string
 	c := &cobra.Command{
 		Use:   "allow [NAME [NETWORK...]]",
-		Short: "Name the networks whose clients may connect to a cache that has the name among its security groups",
-		Long: `Name the networks whose clients may connect to a cache that has the name among its security groups.
+		Short: "Set the networks from which clients may connect to caches in a security group",
+		Long: `Set the networks from which clients may connect to caches in the security group NAME.
 
-A cache without security groups goes by the names of its subnets. Whoever is in none of the networks is refused by the cache's servers, and disconnected
-when the networks change. Without networks, this shows which there are.`,
+A cache without security groups uses the names of its subnets instead. Clients outside these networks are refused, and are disconnected
+when the networks change. Without NETWORK arguments, the command shows the current networks.`,
 		Example: `  cachesrv service allow sg-office 10.1.0.0/16 192.168.7.9
   cachesrv aws elasticache create-replication-group --replication-group-id shop --security-group-ids sg-office …
   cachesrv service allow`,
@@ -44,7 +44,7 @@ when the networks change. Without networks, this shows which there are.`,
 			return nil
 		},
 	}
-	c.Flags().BoolVar(&remove, "remove", false, "forget the name")
-	c.Flags().StringVar(&endpoint, "endpoint-url", "", "where the service is, if not on this machine at its usual port")
+	c.Flags().BoolVar(&remove, "remove", false, "delete the entry for NAME")
+	c.Flags().StringVar(&endpoint, "endpoint-url", "", "URL of the service, if it is not on the default local port")
 	return c
 }

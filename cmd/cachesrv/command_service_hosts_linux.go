@@ -21,10 +21,10 @@ func serviceHostsCommand() *cobra.Command {
 	var endpoint string
 	c := &cobra.Command{
 		Use:   "hosts",
-		Short: "List the hosts of the service: where they are, how they do, what memory is left, and which nodes they run",
-		Long: `List the hosts of the service: where they are, how they do, what memory is left for caches, and which nodes they run. Primaries have a star.
+		Short: "List the hosts of the service with their zone, state, free memory and nodes",
+		Long: `List the hosts of the service with their zone, state, memory available for caches, and nodes. Primaries are marked with an asterisk.
 
-A silent host has not been heard of for some seconds, and its primaries take no writes. For scripts: cachesrv aws elasticache describe-hosts`,
+A silent host has not responded for several seconds, and its primaries do not accept writes. In scripts, use cachesrv aws elasticache describe-hosts.`,
 		Args: noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
 			words := []string{"elasticache", "describe-hosts", "--output", "json"}
@@ -42,7 +42,7 @@ A silent host has not been heard of for some seconds, and its primaries take no 
 			return printHosts(c.OutOrStdout(), out.Hosts)
 		},
 	}
-	c.Flags().StringVar(&endpoint, "endpoint-url", "", "where the service is, if not on this machine at its usual port")
+	c.Flags().StringVar(&endpoint, "endpoint-url", "", "URL of the service, if it is not on the default local port")
 	return c
 }
 

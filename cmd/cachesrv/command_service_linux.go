@@ -35,15 +35,15 @@ func serviceCommand() *cobra.Command {
 	var buckets accountFlags
 	c := &cobra.Command{
 		Use:   "service",
-		Short: "Run caches as ElastiCache does, by the same API",
-		Long: `Run caches as ElastiCache does, by the same API.
+		Short: "Run a self-hosted service with the ElastiCache API",
+		Long: `Run a self-hosted service with the ElastiCache API.
 
-The service makes caches with replicas and looks after them. Tools and libraries that know ElastiCache are told its address, as in
-aws --endpoint-url http://127.0.0.1:4566; cachesrv aws needs nothing else. Caches are processes of their own: they go on when the service ends, and
-are found again when it starts.`,
+The service creates and manages replicated caches. Point ElastiCache tools and SDKs at its endpoint, as in
+aws --endpoint-url http://127.0.0.1:4566; cachesrv aws uses it by default. Caches are separate processes: they keep running when the service
+stops, and it adopts them again when it starts.`,
 		Example: `  cachesrv service --dir=/var/lib/cachesrv
-  cachesrv service --host=10.0.0.1                        # further hosts may join it
-  cachesrv service --join=10.0.0.1 --zone=us-east-1b      # as this one does
+  cachesrv service --host=10.0.0.1                        # other hosts can join
+  cachesrv service --join=10.0.0.1 --zone=us-east-1b      # join from another host
   cachesrv service stop --dir=/var/lib/cachesrv`,
 		Args: noArguments,
 		RunE: func(*cobra.Command, []string) error {
@@ -58,18 +58,18 @@ are found again when it starts.`,
 		},
 	}
 	flags := c.Flags()
-	flags.StringVar(&listen, "listen", "127.0.0.1:4566", "address of the API")
-	flags.StringVar(&o.Region, "region", "us-east-1", "region that names and zones tell of")
-	flags.StringVar(&o.Addresses, "addresses", "127.10.0.0/16", "range of this machine's addresses from which caches get theirs")
-	flags.StringVar(&o.Dir, "dir", "/var/lib/cachesrv/service", "directory of the service and of all its caches")
+	flags.StringVar(&listen, "listen", "127.0.0.1:4566", "listen address of the API")
+	flags.StringVar(&o.Region, "region", "us-east-1", "region used in resource names and availability zones")
+	flags.StringVar(&o.Addresses, "addresses", "127.10.0.0/16", "range of local addresses from which cache endpoints are allocated")
+	flags.StringVar(&o.Dir, "dir", "/var/lib/cachesrv/service", "data directory of the service and all its caches")
 	buckets.add(c) // where snapshots can go to, and come from
-	flags.StringVar(&at.Address, "host", "", "address at which other hosts of the service reach this one; port 4567, if none is named")
-	flags.StringSliceVar(&at.Join, "join", nil, "hosts of a service that this one is to join, or one of them")
-	flags.StringVar(&at.Zone, "zone", "", "availability zone that this host is in, as us-east-1a (the default)")
-	flags.DurationVar(&o.ReplaceAfter, "replace-after", 5*time.Minute, "for how long a host may be away until its replicas are made anew on others")
+	flags.StringVar(&at.Address, "host", "", "address at which other hosts of the service reach this one; the default port is 4567")
+	flags.StringSliceVar(&at.Join, "join", nil, "one or more hosts of an existing service to join")
+	flags.StringVar(&at.Zone, "zone", "", "availability zone of this host, such as us-east-1a (the default)")
+	flags.DurationVar(&o.ReplaceAfter, "replace-after", 5*time.Minute, "how long a host may be unreachable before its replicas are recreated on other hosts")
 	stop := &cobra.Command{
 		Use:   "stop",
-		Short: "End all caches in order, after the service itself was stopped; its next start brings them back",
+		Short: "Shut down all caches cleanly after the service has stopped; its next start restarts them",
 		Args:  noArguments,
 		RunE: func(*cobra.Command, []string) error {
 			dir, err := filepath.Abs(o.Dir)
@@ -78,12 +78,12 @@ are found again when it starts.`,
 			}
 			ended, err := service.StopCaches(dir, serviceLog())
 			if err == nil {
-				fmt.Printf("%d servers have ended\n", ended)
+				fmt.Printf("%d servers stopped\n", ended)
 			}
 			return err
 		},
 	}
-	stop.Flags().StringVar(&o.Dir, "dir", "/var/lib/cachesrv/service", "directory of the service")
+	stop.Flags().StringVar(&o.Dir, "dir", "/var/lib/cachesrv/service", "data directory of the service")
 	c.AddCommand(stop, serviceAllowCommand(), serviceHostsCommand(), serviceRecoverCommand())
 	return c
 }
@@ -104,7 +104,7 @@ func runService(o service.Options, at service.HostOptions, listen string) error 
 	o.Memory = cgroup.Available(os.DirFS("/"))
 	l, err := net.Listen("tcp", listen)
 	if err != nil {
-		return fmt.Errorf("the API cannot be served: %w", err)
+		return fmt.Errorf("cannot serve the API: %w", err)
 	}
 	keys, err := service.Keys(o.Dir)
 	if err != nil {
@@ -130,7 +130,7 @@ func runService(o service.Options, at service.HostOptions, listen string) error 
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
 		_ = h.Shutdown(ctx)
-		o.Log.Info("the service ends; its caches go on")
+		o.Log.Info("stopping the service; its caches keep running")
 	}
 	if errors.Is(err, http.ErrServerClosed) {
 		err = nil
@@ -148,7 +148,7 @@ func awaitEnd(end func(), most time.Duration, log hclog.Logger) {
 	select {
 	case <-ended:
 	case <-time.After(most):
-		log.Error("the service ends without its servers' answers", "waited", most.String())
+		log.Error("stopping the service without waiting for responses from its servers", "waited", most.String())
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 func serviceCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "service",
-		Short: "Run caches as ElastiCache does, by the same API (on Linux only)",
+		Short: "Run a self-hosted service with the ElastiCache API (Linux only)",
 		RunE:  func(*cobra.Command, []string) error { return errors.New("the service needs Linux") },
 	}
 }

@@ -20,7 +20,7 @@ func openConsole(s *config.Settings, server *engine.Server, personality engine.E
 		return nil
 	}
 	if s.Int("http-port") == 0 {
-		log.Warn("http-console has no effect without http-port, which is where the console would be")
+		log.Warn("http-console has no effect unless http-port is set")
 		return nil
 	}
 	host, _ := os.Hostname() // without one the port says enough

@@ -46,7 +46,7 @@ func watchMemory(ctx context.Context, s *config.Settings, log hclog.Logger) {
 // settled says when maxmemory is more than there can be.
 func (w *memoryWatch) settled() {
 	if limit, most := cgroup.Memory(w.root), w.maxmemory(); limit > 0 && most > limit {
-		w.log.Warn("maxmemory is above the container's limit of memory: the system would end the server before anything is evicted. Set it to 75% to leave room for what else the server needs",
+		w.log.Warn("maxmemory is above the container's memory limit: the server would be OOM-killed before it evicts anything. Set maxmemory to 75% to leave room for overhead",
 			"maxmemory", most, "limit", limit)
 	}
 }
@@ -63,7 +63,7 @@ func (w *memoryWatch) look() {
 		w.near = false
 	case share >= limitNear && !w.near:
 		w.near = true
-		w.log.Warn(fmt.Sprintf("%d %% of the container's memory are in use and there is no maxmemory: at its limit the system ends the server. Set maxmemory, as in CONFIG SET maxmemory 75%%", share),
+		w.log.Warn(fmt.Sprintf("%d %% of the container's memory is in use and maxmemory is not set: the server will be OOM-killed at the limit. Set maxmemory, as in CONFIG SET maxmemory 75%%", share),
 			"held", held, "limit", limit)
 	}
 }

@@ -26,7 +26,7 @@ func TestMemoryNearTheLimit(t *testing.T) {
 		want      string
 	}{
 		{0, 50, ""}, {0, 90, "90 % of the container's memory"}, {0, 91, ""}, {0, 80, ""}, {0, 91, ""}, {0, 60, ""}, {0, 86, "86 %"},
-		{900 << 20, 60, ""}, {900 << 20, 95, ""}, {2000 << 20, 10, "maxmemory is above the container's limit"},
+		{900 << 20, 60, ""}, {900 << 20, 95, ""}, {2000 << 20, 10, "maxmemory is above the container's memory limit"},
 	} {
 		most = c.maxmemory
 		pages := 1048576000 / 100 * c.percent / os.Getpagesize()

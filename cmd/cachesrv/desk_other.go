@@ -21,5 +21,5 @@ func openDesk(s *config.Settings, _ *engine.Server, _ hclog.Logger) (noDesk, err
 	if s.Get("sockets-from") == "" {
 		return noDesk{}, nil
 	}
-	return noDesk{}, &config.Error{Where: s.Source("sockets-from"), Setting: "sockets-from", Err: errors.New("this system cannot hand sockets from one process to another")}
+	return noDesk{}, &config.Error{Where: s.Source("sockets-from"), Setting: "sockets-from", Err: errors.New("passing sockets between processes is not supported on this system")}
 }

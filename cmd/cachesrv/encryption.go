@@ -18,11 +18,11 @@ import (
 func keyFrom(file, command string) (crypt.Wrapper, error) {
 	switch {
 	case file != "" && command != "":
-		return nil, errors.New("a key comes from a file or from a command, not from both")
+		return nil, errors.New("specify either a key file or a key command, not both")
 	case file != "":
 		text, err := os.ReadFile(file)
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("%w (for data that is not there yet, cachesrv keys create %s makes a key)", err, file)
+			return nil, fmt.Errorf("%w (if there is no encrypted data yet, create a key with cachesrv keys create %s)", err, file)
 		}
 		if err != nil {
 			return nil, err

@@ -30,7 +30,7 @@ var first = []settingsAbout{
 	{"Protocol and addresses", []string{"engine", "bind", "port", "unixsocket"}},
 	{"Memory", []string{"maxmemory", "maxmemory-policy"}},
 	{"Clients", []string{"requirepass", "aclfile", "maxclients"}},
-	{"Data on the disk", []string{"dir", "save", "appendonly"}},
+	{"Persistence", []string{"dir", "save", "appendonly"}},
 	{"TLS", []string{"tls-port", "tls-cert-file", "tls-key-file"}},
 	{"Process", []string{"daemonize", "logfile", "http-port"}},
 }
@@ -38,13 +38,13 @@ var first = []settingsAbout{
 // firstOf are those of commands that take all settings and are no server.
 var firstOf = map[string][]settingsAbout{
 	"arbiter": {
-		{"The group", []string{"group", "group-join", "group-secret"}},
+		{"Group", []string{"group", "group-join", "group-secret"}},
 		{"Addresses and clients", []string{"bind", "requirepass"}},
 		{"Process", []string{"dir", "daemonize", "logfile"}},
 	},
 	"ping": {
-		{"Where the server is", []string{"engine", "bind", "port", "unixsocket", "tls-port"}},
-		{"Who asks", []string{"requirepass"}},
+		{"Server address", []string{"engine", "bind", "port", "unixsocket", "tls-port"}},
+		{"Authentication", []string{"requirepass"}},
 	},
 }
 
@@ -61,7 +61,7 @@ func flagHelp(c *cobra.Command) string {
 	})
 	var b strings.Builder
 	b.WriteString(own.FlagUsagesWrapped(120))
-	b.WriteString("\nThe settings that matter most:\n")
+	b.WriteString("\nCommon settings:\n")
 	groups := firstOf[c.Name()]
 	if groups == nil {
 		groups = first
@@ -72,10 +72,10 @@ func flagHelp(c *cobra.Command) string {
 			fmt.Fprintf(&b, "      --%-18s %s\n", name, inLines(config.Find(name).Brief(), 27))
 		}
 	}
-	b.WriteString("\nAll others, by subject and engine:\n")
-	b.WriteString("  cachesrv config list                      every subject\n")
-	b.WriteString("  cachesrv config list tls                  the settings of one\n")
-	b.WriteString("  cachesrv config list --engine=memcached   what one engine knows\n")
+	b.WriteString("\nAll settings, by subject and engine:\n")
+	b.WriteString("  cachesrv config list                      all subjects\n")
+	b.WriteString("  cachesrv config list tls                  the settings of one subject\n")
+	b.WriteString("  cachesrv config list --engine=memcached   the settings of one engine\n")
 	return b.String()
 }
 
@@ -133,7 +133,7 @@ func configList() *cobra.Command {
 			return listSettings(c.OutOrStdout(), only, engines)
 		},
 	}
-	c.Flags().StringVar(&engine, "engine", "", "only what this engine knows: redis or memcached")
+	c.Flags().StringVar(&engine, "engine", "", "list only the settings of this engine: redis or memcached")
 	return c
 }
 
@@ -155,7 +155,7 @@ func listSettings(out io.Writer, only string, engines config.Engines) error {
 		fmt.Fprintln(w)
 	}
 	if only != "" && !slices.Contains(names, only) {
-		return fmt.Errorf("%s is no setting and no subject; subjects are %s", only, strings.Join(names, ", "))
+		return fmt.Errorf("%s is not a setting or a subject; subjects are %s", only, strings.Join(names, ", "))
 	}
 	return w.Flush()
 }

@@ -140,7 +140,7 @@ func listen(s *config.Settings, server *engine.Server, keeper *certs.Keeper) err
 		opened++
 	}
 	if opened == 0 {
-		return &config.Error{Where: s.Source("bind"), Setting: "bind", Err: errors.New("none of the addresses is there: nothing to listen on")}
+		return &config.Error{Where: s.Source("bind"), Setting: "bind", Err: errors.New("none of the bind addresses is available: nothing to listen on")}
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ func lockMemory(user string) error {
 		return err
 	}
 	if staysRoot := os.Geteuid() == 0 && (user == "" || user == "root"); !staysRoot && limit.Cur != unix.RLIM_INFINITY {
-		return errors.New("the limit of locked memory (ulimit -l) must be unlimited: nothing could grow beyond it")
+		return errors.New("the locked memory limit (ulimit -l) must be unlimited, or allocations beyond it would fail")
 	}
 	return unix.Mlockall(unix.MCL_CURRENT | unix.MCL_FUTURE | unix.MCL_ONFAULT)
 }

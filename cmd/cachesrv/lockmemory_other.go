@@ -6,4 +6,4 @@ package main
 
 import "errors"
 
-func lockMemory(string) error { return errors.New("not offered on this system") }
+func lockMemory(string) error { return errors.New("not supported on this system") }

@@ -31,12 +31,12 @@ func reportStart(s *config.Settings, store *core.Store, log hclog.Logger) {
 	}
 	switch warm := store.Warm(); {
 	case warm.Restored:
-		log.Info(fmt.Sprintf("warm restart: the data is there again, %d keys", store.Items()), "memory-file", file, "took", warm.Took.Round(time.Millisecond).String(),
+		log.Info(fmt.Sprintf("warm restart: restored %d keys", store.Items()), "memory-file", file, "took", warm.Took.Round(time.Millisecond).String(),
 			"kept since", warm.Saved.Format(time.RFC3339))
 	case warm.Why != nil:
-		log.Warn("no warm restart: the memory file cannot be trusted and was emptied", "memory-file", file, "why", warm.Why)
+		log.Warn("no warm restart: the memory file failed validation and was reset", "memory-file", file, "why", warm.Why)
 	default:
-		log.Info("no warm restart: a new memory file", "memory-file", file)
+		log.Info("no warm restart: the memory file is new", "memory-file", file)
 	}
 }
 
@@ -52,13 +52,13 @@ func closeEngine(s *config.Settings, store *core.Store, personality engine.Engin
 	}
 	memo, keep := personality.Memo()
 	if !keep {
-		log.Warn("the data does not stay in the memory file, as was asked")
+		log.Warn("data not kept in the memory file, as requested")
 		return
 	}
 	began := time.Now()
 	if err := store.Keep(memo); err != nil {
-		log.Error("the data does not stay in the memory file: the next start will be an empty one", "error", err)
+		log.Error("data not kept in the memory file: the next start will be empty", "error", err)
 		return
 	}
-	log.Info("the data stays in the memory file", "memory-file", s.Get("memory-file"), "took", time.Since(began).Round(time.Millisecond).String())
+	log.Info("data kept in the memory file", "memory-file", s.Get("memory-file"), "took", time.Since(began).Round(time.Millisecond).String())
 }

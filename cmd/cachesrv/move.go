@@ -37,11 +37,11 @@ func fixAddress(s *config.Settings) {
 	var why string
 	switch {
 	case s.Bool("cluster-enabled"):
-		why = "the other nodes of the cluster know this one by its address"
+		why = "other cluster nodes depend on this node's address"
 	case s.Get("group") != "":
-		why = "the other members of the group know this one by its address"
+		why = "other group members depend on this member's address"
 	case s.Get("sockets-from") != "":
-		why = "another process passes the sockets to this one"
+		why = "the listening sockets are managed by another process"
 	default:
 		return
 	}
@@ -75,7 +75,7 @@ func (m mover) move(from, to place) error {
 	}
 	m.server.Unlisten(moves)
 	if lostSetting, lost := open(from); lost != nil {
-		m.log.Error("the old addresses cannot be opened again", "setting", lostSetting, "error", lost)
+		m.log.Error("cannot reopen the previous listeners", "setting", lostSetting, "error", lost)
 	}
 	why := "Unable to listen on this port. Check server logs"
 	if bind {
@@ -88,7 +88,7 @@ func (m mover) move(from, to place) error {
 func (m mover) open(bind string, port int64, greet engine.TLSConfig) error {
 	opened, _, err := listenAt(m.server, bind, port, greet)
 	if err == nil && opened == 0 && bind != "" {
-		err = errors.New("none of the addresses is there")
+		err = errors.New("none of the addresses is available")
 	}
 	return err
 }

@@ -40,7 +40,7 @@ func TestAnAddressThatOthersKnowStays(t *testing.T) {
 	port := freePort(t)
 	running(t, program(t, "redis-server", "--port", port, "--bind", "127.0.0.1", "--cluster-enabled", "yes"))
 	got := send(t, port, "CONFIG SET port "+freePort(t), "CONFIG SET port "+port)
-	if !strings.Contains(got[0], "at a start only: the other nodes of the cluster know this one by its address") || got[1] != "+OK" {
+	if !strings.Contains(got[0], "requires a restart: other cluster nodes depend on this node's address") || got[1] != "+OK" {
 		t.Errorf("%q", got)
 	}
 }

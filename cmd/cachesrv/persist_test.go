@@ -98,7 +98,7 @@ func TestTheServerGoesOnWhenItCannotSave(t *testing.T) {
 		t.Fatal(err)
 	}
 	signalTo(t, server.Process, syscall.SIGTERM)
-	for strings.Contains(until(t, log, "DB saved on disk", "SIGTERM again"), "again") { // it has said that it cannot, and not yet given up
+	for strings.Contains(until(t, log, "DB saved on disk", "SIGTERM received again"), "again") { // it has said that it cannot, and not yet given up
 		signalTo(t, server.Process, syscall.SIGTERM)
 	}
 	if err := server.Wait(); err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-func becomeUser(string) error { return errors.New("this system knows no users to run as") }
+func becomeUser(string) error { return errors.New("run-as is not supported on this system") }
 
 func raiseCoreLimit(log hclog.Logger) { log.Warn("core-dumps has no effect on this system") }
 

@@ -180,9 +180,9 @@ func TestSigintWhileStoppingEndsAtOnce(t *testing.T) {
 	signalTo(t, cmd.Process, syscall.SIGTERM)
 	until(t, log, "stopping: ")
 	signalTo(t, cmd.Process, syscall.SIGTERM)
-	until(t, log, "SIGTERM again")
+	until(t, log, "SIGTERM received again")
 	signalTo(t, cmd.Process, syscall.SIGINT)
-	until(t, log, "ending at once")
+	until(t, log, "exiting immediately")
 	if err := cmd.Wait(); err == nil || cmd.ProcessState.ExitCode() != 1 {
 		t.Errorf("%v", err)
 	}
@@ -265,7 +265,7 @@ func TestHangupReloads(t *testing.T) {
 	put("port 1\ntimeout 33\nrequirepass sesame\n")
 	signalTo(t, cmd.Process, syscall.SIGHUP)
 	got := until(t, log, "configuration reloaded")
-	for _, want := range []string{"setting=timeout value=33", "setting=requirepass", "only a restart applies it: settings=port"} {
+	for _, want := range []string{"setting=timeout value=33", "setting=requirepass", "require a restart to take effect: settings=port"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("no %q in\n%s", want, got)
 		}
@@ -366,29 +366,29 @@ func TestSubcommands(t *testing.T) {
 		{"config list", 0, "\ntls: "},
 		{"config list tls --engine=memcached", 0, "ssl-chain-cert "},
 		{"config list maxmemory-policy", 0, "environment: CACHESRV_MAXMEMORY_POLICY"},
-		{"config list tsl", 1, "tsl is no setting and no subject; subjects are server, memory,"},
+		{"config list tsl", 1, "tsl is not a setting or a subject; subjects are server, memory,"},
 		{"config check --engine=memcached " + sized, 0, "sized.conf: ok (engine memcached)"},
-		{"config check " + sized, 1, "sized.conf:1: item-size-max: belongs to the engine memcached"},
+		{"config check " + sized, 1, "sized.conf:1: item-size-max: applies only to the memcached engine"},
 		{"config check " + policy, 1, "noeviction; here also allkeys-adaptive, volatile-adaptive, memcached-lru"},
-		{"config check --dir=x " + good, 1, "--dir is a setting of the server, and no flag of cachesrv config check"},
+		{"config check --dir=x " + good, 1, "--dir is a server setting, not a flag of cachesrv config check"},
 		{"backup restore latest --dir=x", 1, "unknown flag --dir; did you mean --out?"},
-		{"--include=x", 1, "--include is a line of a redis.conf, and no flag; --config names such a file"},
+		{"--include=x", 1, "--include is a redis.conf directive, not a flag; put it in a file and pass that with --config"},
 		{"backup list --tarrget=x", 1, "unknown flag --tarrget; did you mean --target?"},
-		{"--config=" + options, 1, "options.conf:2: -d: this is a file of memcached's options"},
+		{"--config=" + options, 1, "options.conf:2: -d: this file contains memcached command-line options"},
 		{"--prot=1", 1, "unknown flag --prot; did you mean --port?"},
 		{"confg", 1, "unknown command \"confg\"; did you mean config?"},
 		{"--maxmemory=1.5gb", 1, "argument must be a memory value; a size is a whole number of bytes, or one with k, kb, m, mb, g or gb behind it"},
 		{"--save 900 1", 1, "Invalid save parameters; seconds and changes in pairs"},
 		{"--engine=memcached -m 64", 1, "unknown flag -m; memcached's -m is --maxmemory here"},
-		{"--port=1 -o x", 1, "unknown flag -o; flags have two dashes"},
+		{"--port=1 -o x", 1, "unknown flag -o; flags use two hyphens"},
 		{"redis --port=1", 1, "to start that server: cachesrv --engine=redis"},
 		{good, 1, "to start with this configuration: cachesrv --config=" + good},
-		{"\u2014port=7000", 1, "it has a dash that is no hyphen (U+2014). Flags begin with two hyphens"},
+		{"\u2014port=7000", 1, "it contains a typographic dash (U+2014). Flags begin with two hyphens"},
 		{"--save 900 --port=1", 1, "Invalid save"},
-		{"start", 1, "the server is started by flags alone"},
-		{"version x", 1, "unexpected word \"x\""},
+		{"start", 1, "start the server with flags only"},
+		{"version x", 1, "unexpected argument \"x\""},
 		{"config check " + including, 1, "including.conf:2: include: can't open config file '/nonexistent/x.conf': No such file or directory"},
-		{"--requirepass --port=1", 1, "--requirepass has no value: what follows is the flag --port (a value that looks like this is written --requirepass=--port)"},
+		{"--requirepass --port=1", 1, "--requirepass has no value: it is followed by the flag --port (to pass that as the value, write --requirepass=--port)"},
 		{"backup list --target --s3-region x", 1, "--target has no value"},
 		{"config show --changed --requirepass=--port", 0, "requirepass"},
 		{"--memory-file=/nonexistent/x", 1, "flag --memory-file: "},
@@ -396,7 +396,7 @@ func TestSubcommands(t *testing.T) {
 		{"config check", 1, "config check takes the name of one file, not 0"},
 		{"keys create", 1, "keys create takes the name of one file, not 0"},
 		{"keys rotate --key-file=" + good, 1, "32 bytes"},
-		{"keys rotate", 1, "say which present key with --key-file or --key-command"},
+		{"keys rotate", 1, "specify the current key with --key-file or --key-command"},
 		{"backup list --target=s3://b --s3-secret-file=" + wide, 1, "secret.txt: this is text in UTF-16; save the file as UTF-8"},
 		{"backup create --addr=nowhere.invalid --target=" + dir + " --spool=" + dir, 1, "nowhere.invalid"},
 		{"config chekc", 1, "unknown command \"chekc\"; did you mean check?"},

@@ -44,12 +44,12 @@ func becomeUser(name string) error {
 func raiseCoreLimit(log hclog.Logger) {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_CORE, &limit); err != nil {
-		log.Warn("the limit of core files cannot be read", "error", err)
+		log.Warn("cannot read the core file size limit", "error", err)
 		return
 	}
 	limit.Cur = limit.Max
 	if err := syscall.Setrlimit(syscall.RLIMIT_CORE, &limit); err != nil {
-		log.Warn("the limit of core files cannot be raised", "error", err)
+		log.Warn("cannot raise the core file size limit", "error", err)
 	}
 }
 

@@ -58,15 +58,15 @@ func brokenOutput(err error) bool {
 func rootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "cachesrv",
-		Short: "A cache server that speaks redis or memcached",
-		Long: `cachesrv is a cache server that speaks the protocol of redis or of memcached.
+		Short: "A cache server compatible with Redis and Memcached",
+		Long: `cachesrv is a cache server compatible with Redis and Memcached.
 
-Without a sub-command it starts the server. Every setting can be written as a flag, as an environment variable
-(CACHESRV_ and the name in capitals) and in a file (YAML, TOML, or redis.conf syntax). A flag wins over the
-environment, the environment over the file, the file over the default.
+Without a subcommand it starts the server. Every setting can be given as a flag, as an environment variable
+(CACHESRV_ followed by the name in uppercase) or in a file (YAML, TOML, or redis.conf syntax). Flags override the
+environment, which overrides the file, which overrides the defaults.
 
-Called through a link named redis-server or memcached, or with such a name as its first word, it takes that
-server's own arguments.`,
+When invoked through a link named redis-server or memcached, or with such a name as its first argument, it accepts
+that server's command-line arguments.`,
 		Example: `  cachesrv --engine=redis --maxmemory=1gb --maxmemory-policy=allkeys-lru
   cachesrv --engine=memcached --maxmemory=256mb --port=11211
   cachesrv memcached -m 256 -p 11211
@@ -120,11 +120,11 @@ func noArguments(c *cobra.Command, args []string) error {
 	word := args[0]
 	text := fmt.Sprintf("unknown command %q", word)
 	if !c.HasSubCommands() {
-		text = fmt.Sprintf("unexpected word %q", word)
+		text = fmt.Sprintf("unexpected argument %q", word)
 	}
 	switch near := c.SuggestionsFor(word); {
 	case config.Lookalike(word) != "":
-		text += fmt.Sprintf("; it has %s. Flags begin with two hyphens", config.Lookalike(word))
+		text += fmt.Sprintf("; it contains %s. Flags begin with two hyphens", config.Lookalike(word))
 	case len(near) > 0:
 		text += fmt.Sprintf("; did you mean %s?", near[0])
 	case c.HasParent():
@@ -133,7 +133,7 @@ func noArguments(c *cobra.Command, args []string) error {
 	case isFile(word):
 		text += fmt.Sprintf("; to start with this configuration: cachesrv --config=%s", word)
 	default:
-		text += "; the server is started by flags alone, as in cachesrv --engine=redis --port=7000"
+		text += "; start the server with flags only, as in cachesrv --engine=redis --port=7000"
 	}
 	return fmt.Errorf("%s (see %s --help)", text, c.CommandPath())
 }
@@ -160,7 +160,7 @@ func valueMissing(root *cobra.Command, args []string) error {
 		case args[i-1] == "--":
 			return nil
 		case f != nil && f.NoOptDefVal == "" && flag(next) != nil:
-			return fmt.Errorf("--%s has no value: what follows is the flag %s (a value that looks like this is written --%s=%s)", f.Name, next, f.Name, next)
+			return fmt.Errorf("--%s has no value: it is followed by the flag %s (to pass that as the value, write --%s=%s)", f.Name, next, f.Name, next)
 		}
 	}
 	return nil
@@ -189,9 +189,9 @@ func flagError(c *cobra.Command, err error) error {
 	case errors.As(err, &unknown) && unknown.GetSpecifiedShortnames() != "":
 		letter := unknown.GetSpecifiedName()
 		if name := config.ByLetter(letter); name != "" {
-			return fmt.Errorf("unknown flag -%s; memcached's -%s is --%s here, and works as it is through a link named memcached", letter, letter, name)
+			return fmt.Errorf("unknown flag -%s; memcached's -%s is --%s here, or works unchanged through a link named memcached", letter, letter, name)
 		}
-		return fmt.Errorf("unknown flag -%s; flags have two dashes and whole names (see %s --help)", letter, c.CommandPath())
+		return fmt.Errorf("unknown flag -%s; flags use two hyphens and their full name (see %s --help)", letter, c.CommandPath())
 	case errors.As(err, &unknown):
 		name := unknown.GetSpecifiedName()
 		if near := nearestFlag(c, name); near != "" {
@@ -200,9 +200,9 @@ func flagError(c *cobra.Command, err error) error {
 		switch r := config.Find(name); {
 		case r == nil:
 		case r.Directive:
-			return fmt.Errorf("--%s is a line of a redis.conf, and no flag; --config names such a file", name)
+			return fmt.Errorf("--%s is a redis.conf directive, not a flag; put it in a file and pass that with --config", name)
 		default:
-			return fmt.Errorf("--%s is a setting of the server, and no flag of %s (see %s --help)", name, c.CommandPath(), c.CommandPath())
+			return fmt.Errorf("--%s is a server setting, not a flag of %s (see %s --help)", name, c.CommandPath(), c.CommandPath())
 		}
 	case config.Hint(err) != "":
 		return err

@@ -17,11 +17,11 @@ type secureFlags struct {
 }
 
 func (f *secureFlags) add(flags *pflag.FlagSet) {
-	flags.BoolVar(&f.on, "tls", false, "speak TLS")
-	flags.BoolVar(&f.insecure, "insecure", false, "do not look at the server's certificate")
-	flags.StringVar(&f.caFile, "cacert", "", "certificates of the authorities to trust")
-	flags.StringVar(&f.certFile, "cert", "", "certificate to show to the server")
-	flags.StringVar(&f.keyFile, "key", "", "key of the certificate to show")
+	flags.BoolVar(&f.on, "tls", false, "connect with TLS")
+	flags.BoolVar(&f.insecure, "insecure", false, "skip verification of the server certificate")
+	flags.StringVar(&f.caFile, "cacert", "", "CA certificates to trust")
+	flags.StringVar(&f.certFile, "cert", "", "client certificate to present to the server")
+	flags.StringVar(&f.keyFile, "key", "", "private key of the client certificate")
 }
 
 // config is for a connection to an address, nil without TLS.
@@ -37,7 +37,7 @@ func (f *secureFlags) config(address string) (*tls.Config, error) {
 		}
 	}
 	if (f.certFile == "") != (f.keyFile == "") {
-		return nil, errors.New("--cert and --key belong together")
+		return nil, errors.New("--cert and --key must be used together")
 	}
 	if f.certFile != "" {
 		pair, err := certs.Pair(f.certFile, f.keyFile)

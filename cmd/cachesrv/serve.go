@@ -84,13 +84,13 @@ func serve(s *config.Settings, log hclog.Logger, p process) error {
 	defer monitor.Close()
 	p.greet()
 	if err := writePorts(absolutePath(s.Get("port-file")), server.Addresses()); err != nil {
-		log.Warn("the ports cannot be written", "path", s.Get("port-file"), "error", config.Cause(err))
+		log.Warn("cannot write the port file", "path", s.Get("port-file"), "error", config.Cause(err))
 	}
 	if s.Engine() == config.Memcached && s.Int("udp-port") != 0 && s.Bool("enable-ssl") {
-		log.Warn("there is no TLS over UDP: whoever reaches its port reads and writes in clear")
+		log.Warn("TLS does not apply to UDP: any client that reaches the UDP port can read and write in plaintext")
 	}
 	if udpIsLocal(s) {
-		log.Warn("UDP is open on this machine's own addresses only: name others with bind (-l)")
+		log.Warn("UDP listens on loopback addresses only: add others with bind (-l)")
 	}
 	watching, unwatch := context.WithCancel(context.Background())
 	defer unwatch()
@@ -260,7 +260,7 @@ func openStore(s *config.Settings, log hclog.Logger) (*core.Store, error) {
 	store.SetLFU(int(s.Int("lfu-log-factor")), int(s.Int("lfu-decay-time")))
 	if s.Bool("large-pages") {
 		if err := store.HugePages(); err != nil {
-			log.Warn("large-pages (-L) is not in force", "error", err)
+			log.Warn("large-pages (-L) could not be enabled", "error", err)
 		}
 	}
 	return store, nil

@@ -74,13 +74,13 @@ func stopAgain(got os.Signal, log hclog.Logger, later time.Duration, silent func
 	silence, call := silent()
 	switch {
 	case silence > hopeless && later > soon:
-		log.Warn(signalName(got)+" again, and the disk does not answer: ending at once", "call", call, "for", silence.Round(time.Second).String())
+		log.Warn(signalName(got)+" received again and the disk is not responding: exiting immediately", "call", call, "for", silence.Round(time.Second).String())
 		os.Exit(1)
 	case got == syscall.SIGINT:
-		log.Warn("SIGINT while stopping: ending at once")
+		log.Warn("SIGINT received during shutdown: exiting immediately")
 		os.Exit(1)
 	}
-	log.Warn(signalName(got) + " again: the server is stopping already; SIGINT (Ctrl-C) ends it at once, without saving")
+	log.Warn(signalName(got) + " received again: shutdown is already in progress; SIGINT (Ctrl-C) exits immediately without saving")
 }
 
 const (
@@ -101,11 +101,11 @@ func signalName(s os.Signal) string {
 // reload applies what may change now and says what may not. The log file is opened anew, for those who rotate it.
 func reload(s *config.Settings, log hclog.Logger, out *logWriter) {
 	if err := out.reopen(); err != nil {
-		log.Warn("the log file cannot be opened again", "error", err)
+		log.Warn("cannot reopen the log file", "error", err)
 	}
 	changed, restart, err := s.Reload()
 	if err != nil {
-		log.Error("configuration not reloaded, everything stays as it is", "error", err)
+		log.Error("configuration not reloaded; no settings were changed", "error", err)
 		return
 	}
 	for _, name := range changed {
@@ -113,7 +113,7 @@ func reload(s *config.Settings, log hclog.Logger, out *logWriter) {
 		log.Info("setting changed", "setting", name, "value", v.Row().Show(v.Text()))
 	}
 	if len(restart) > 0 {
-		log.Warn("changed in the configuration, but only a restart applies it", "settings", strings.Join(restart, " "))
+		log.Warn("changed settings require a restart to take effect", "settings", strings.Join(restart, " "))
 	}
 	log.Info("configuration reloaded", "changed", len(changed))
 }

@@ -83,7 +83,7 @@ func (l *launch) runHere(s *config.Settings, child *childPipe) (failed error) {
 	}
 	if s.Bool("lock-memory") {
 		if err := lockMemory(s.Get("run-as")); err != nil {
-			log.Warn("lock-memory (-k) is not in force", "error", err)
+			log.Warn("lock-memory (-k) could not be enabled", "error", err)
 		}
 	}
 	if user := s.Get("run-as"); user != "" {

@@ -51,7 +51,7 @@ func openSupervisor(s *config.Settings, log hclog.Logger) *supervisor {
 	switch mode := s.Get("supervised"); {
 	case supervised(s):
 	case mode == "systemd":
-		log.Warn("supervised systemd has no effect: systemd did not say where it listens (Type=notify in the unit)")
+		log.Warn("supervised systemd has no effect: NOTIFY_SOCKET is not set (use Type=notify in the unit)")
 		return nil
 	case mode == "upstart":
 		log.Warn("supervised upstart has no effect: that supervisor is not supported")
@@ -80,7 +80,7 @@ func (v *supervisor) tell(lines ...string) {
 		c.Close()
 	}
 	if before := v.deaf.Swap(err != nil); err != nil && !before {
-		v.log.Warn("systemd cannot be told", "message", lines[0], "error", err)
+		v.log.Warn("cannot notify systemd", "message", lines[0], "error", err)
 	}
 }
 

@@ -24,7 +24,7 @@ func retitle(title string) error {
 	}
 	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
 	if len(fields) <= statEnvironment {
-		return errors.New("/proc/self/stat does not say where the arguments are")
+		return errors.New("/proc/self/stat does not report the address of the arguments")
 	}
 	var at [statEnvironment - statArguments + 1]int64 // beginning and end of the arguments, then of the environment
 	for i := range at {

@@ -61,7 +61,7 @@ func openTLS(s *config.Settings, log hclog.Logger, server *engine.Server) (*cert
 		commit()
 		encrypt(s.Get("port-tls"))
 		if s.Get("tls-dh-params-file") != "" {
-			log.Warn("tls-dh-params-file has no effect: only key exchanges on elliptic curves are offered")
+			log.Warn("tls-dh-params-file has no effect: only elliptic-curve key exchanges are supported")
 		}
 	}
 	m := mover{server, keeper.Config, log}

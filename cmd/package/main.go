@@ -19,11 +19,11 @@ const nfpm = "github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0"
 func main() {
 	r := &release{commit: git("describe", "--always", "--dirty", "--abbrev=12", "--exclude=*")}
 	out := flag.String("out", "bin/packages", "directory that the packages are written to")
-	machines := flag.String("arch", "amd64,arm64", "machines to build for, as Go names them")
-	tree := flag.String("tree", "", "only write the program and its files for this machine into a directory, as /usr has them")
+	machines := flag.String("arch", "amd64,arm64", "target architectures, as GOARCH names")
+	tree := flag.String("tree", "", "only write the binary and its files for this architecture to a directory, laid out as in /usr")
 	flag.StringVar(&r.version, "version", gitVersion(), "version of the packages")
-	flag.StringVar(&r.profile, "pgo", "cmd/cachesrv/release.pgo", "profile to compile by; off is quicker")
-	flag.StringVar(&r.program, "program", "", "static program for this machine, instead of compiling it")
+	flag.StringVar(&r.profile, "pgo", "cmd/cachesrv/release.pgo", "profile for profile-guided optimization; off builds faster")
+	flag.StringVar(&r.program, "program", "", "prebuilt static binary for this architecture to use instead of compiling")
 	flag.Parse()
 	if err := r.write(*out, *tree, strings.Split(*machines, ",")); err != nil {
 		fmt.Fprintln(os.Stderr, "package:", err)

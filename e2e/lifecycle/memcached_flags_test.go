@@ -23,7 +23,7 @@ func TestMemcachedLockedMemory(t *testing.T) {
 		t.Skip(err)
 	}
 	locked := regexp.MustCompile(`VmLck:\s+0 kB`).Find(status) == nil
-	if warned := strings.Contains(s.Output(), "lock-memory (-k) is not in force"); locked == warned {
+	if warned := strings.Contains(s.Output(), "lock-memory (-k) could not be enabled"); locked == warned {
 		t.Errorf("locked: %v, said not to be: %v\n%s", locked, warned, s.Output())
 	}
 	rss := regexp.MustCompile(`VmRSS:\s+(\d+) kB`).FindSubmatch(status)
@@ -40,11 +40,11 @@ func TestMemcachedOptionsSay(t *testing.T) {
 	s.AwaitReady(t)
 	out := s.Output()
 	for _, name := range []string{"-o hashpower", "-o no_hashexpand", "-o no_maxconns_fast", "-o ssl_kernel_tls", "-o sock_cookie_id", "-o hash_algorithm", "napi-ids"} {
-		if n := strings.Count(out, name+" is accepted and changes nothing: "); n != 1 {
+		if n := strings.Count(out, name+" is accepted but ignored: "); n != 1 {
 			t.Errorf("%s is explained %d times\n%s", name, n, out)
 		}
 	}
-	if !strings.Contains(out, "values stay in memory: there is no extstore, so nothing is written to /nosuch:1G") {
+	if !strings.Contains(out, "extstore is not supported: nothing is written to /nosuch:1G") {
 		t.Errorf("nobody says that the disk is not used\n%s", out)
 	}
 }

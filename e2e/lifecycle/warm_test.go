@@ -55,11 +55,11 @@ func TestWarmRestartMemcached(t *testing.T) {
 	c.Expect("MN\r\n")
 	for _, sig := range []syscall.Signal{syscall.SIGUSR1, syscall.SIGTERM, syscall.SIGINT} {
 		stop(t, s, sig)
-		if !strings.Contains(s.Output(), "the data stays in the memory file") {
+		if !strings.Contains(s.Output(), "data kept in the memory file") {
 			t.Errorf("after %v it says\n%s", sig, s.Output())
 		}
 		s = harness.Memcached(t, "--memory-file="+file)
-		if !strings.Contains(s.Output(), "warm restart: the data is there again, 20000 keys") {
+		if !strings.Contains(s.Output(), "warm restart: restored 20000 keys") {
 			t.Errorf("after %v it says\n%s", sig, s.Output())
 		}
 		c = s.Dial(t)

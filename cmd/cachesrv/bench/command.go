@@ -27,55 +27,55 @@ type scenario struct {
 // speed is `bench` itself; scenarios are its sub-commands.
 var speed = scenario{
 	name:  "bench [target...]",
-	short: "Load servers side by side: speed, CPU, latency, memory",
-	long: `Bench loads Redis and Memcached servers with the same keys and the same mix, side by side in one run.
+	short: "Benchmark servers side by side: throughput, CPU, latency, memory",
+	long: `Benchmark Redis and Memcached servers side by side, with the same keys and the same request mix.
 
 A target is redis://[:password@]host:port[/db], memcache://host:port, redis+unix:///path or
-memcache+unix:///path, or a server that --spawn starts on a free port and stops at the end. In --spawn,
-redis and memcached are this binary's own two servers; a path is a redis-server, valkey-server or memcached,
-with its arguments behind it. They are started without persistence; a memcached gets -m ` + defaultCacheMB + ` unless it is given
-another. The load overwrites keys named key:… in the targets.
+memcache+unix:///path, or a server that --spawn starts on a free port and stops afterwards. In --spawn,
+redis and memcached select this binary's engines; a path names a redis-server, valkey-server or memcached,
+followed by its arguments. Spawned servers run without persistence; memcached gets -m ` + defaultCacheMB + ` unless its arguments
+set another limit. The benchmark overwrites keys named key:… on the targets.
 
-In every round each target is loaded for --duration in turn, so that a noisy machine hits all alike; the table
-holds medians over the rounds, and the ratio to the first target. op/CPU-s is requests per second of CPU time
-that the server took, system time included: it holds on a busy machine where op/s does not.
+Each round runs the targets in turn for --duration, so that machine noise affects them equally. The table shows
+medians over the rounds and ratios to the first target. op/CPU-s is requests per second of server CPU time,
+including system time; unlike op/s, it stays meaningful on a busy machine.
 
-A batch of --pipeline requests is sent at once, the next one when all its replies are in. With --rate, requests
-are due at fixed times, and a latency counts from then if the client had no connection free: a server that
-stalls cannot hide it.
+Requests are sent in batches of --pipeline, each after all replies to the previous batch have arrived. With --rate,
+requests follow a fixed schedule. If no connection was free, latency is measured from the scheduled time, so
+server stalls are not hidden.
 
-With --workload the load is on data sets of Redis types instead of plain keys: each workload loads its own, scaled
-by --keys, and runs its rounds; started servers start anew for each. The table has a line per workload and target,
-with ratios to the first target, so name the server to compare with first. A workload on which a server answers
-with an error has no figures there; the error is shown, and the exit status is 1. The workloads:
+With --workload the benchmark uses Redis data types instead of plain keys. Each workload loads its own data set,
+scaled by --keys, and spawned servers are restarted for each. The table has one row per workload and target, with
+ratios to the first target, so list the baseline first. If a server returns an error, the error is shown instead
+of results for that workload, and the exit status is 1. The workloads are:
 ` + catalogue(workloads) + `
 
-The workload hitratio, which is not among all, also takes memcached servers. Traces of ten reads for each of --keys
-keys (200,000 with values of 1000-3000 bytes unless told otherwise) go over one connection, --pipeline reads at a time; what
-a batch misses is written with the next. Every trace runs on servers whose memory limit is 10 % and 50 % of the bytes of its
-keys and values; the first quarter fills the cache and counts only in the second figure. The traces: two of fixed popularity
-(Zipf 0.9 and 1.1), one with scans in between, a loop, a drifting ranking, and one whose popular keys are all replaced
-seven times. A started Redis has the policy allkeys-lru unless its arguments name another.`,
-	examples: `  # our Redis against the original, both started for the occasion
+The hitratio workload is not included in all, and also supports Memcached servers. It replays traces of ten reads per
+key (by default 200,000 keys with values of 1000-3000 bytes) over one connection, --pipeline reads at a time, and writes
+missed keys with the next batch. Each trace runs with memory limits of 10 % and 50 % of the size of its keys and
+values. Its first quarter warms the cache and counts only in the second result. There are two traces with fixed
+popularity (Zipf 0.9 and 1.1), one with interleaved scans, a loop, a drifting ranking, and one whose popular keys are
+replaced seven times. A spawned Redis uses allkeys-lru unless its arguments set another policy.`,
+	examples: `  # this Redis engine against redis-server, both spawned
   cachesrv bench --spawn redis,/usr/bin/redis-server
 
-  # all four kinds, pipelined, small and large values, as a report with charts
+  # all four servers, pipelined, small and large values, as a report with charts
   cachesrv bench --spawn 'redis,memcached,/usr/bin/redis-server,/usr/bin/memcached -t 1' \
       --pipeline 16 --value-size 16-512 --html report.html
 
-  # servers that run already, half writes, uniform keys, at a fixed rate, every value checked
+  # running servers, 50% writes, uniform keys, at a fixed rate, every value verified
   cachesrv bench redis://127.0.0.1:6379 memcache://127.0.0.1:11211 \
       --ratio 1:1 --dist uniform --rate 20000 --verify
 
-  # a hundred keys to a read, over memcached's binary protocol
+  # 100 keys per read, over memcached's binary protocol
   cachesrv bench --spawn /usr/bin/memcached,memcached --protocol binary --multi 100 --ratio 0:1
 
-  # whose eviction keeps the better keys
+  # compare the hit ratios of eviction policies
   cachesrv bench --spawn '/usr/bin/memcached,memcached' --workload hitratio
   cachesrv bench --spawn '/usr/bin/redis-server,/usr/bin/redis-server --maxmemory-policy allkeys-lfu,redis --maxmemory-policy allkeys-adaptive' \
       --workload hitratio
 
-  # what an application does with a leaderboard and with sessions, and every workload there is
+  # the leaderboard and session workloads, then all workloads
   cachesrv bench --spawn /usr/bin/redis-server,redis --pipeline 16 --workload leaderboard,session
   cachesrv bench --spawn /usr/bin/redis-server,redis --pipeline 16 --workload all --duration 1s`,
 	flags: func(f *pflag.FlagSet, o *options) {
@@ -83,15 +83,15 @@ seven times. A started Redis has the policy allkeys-lru unless its arguments nam
 		mixFlags(f, o)
 		pipelineFlag(f, o, 1)
 		connectionFlags(f, o)
-		f.Float64Var(&o.rate, "rate", 0, "requests per second to each target; 0: as fast as it goes")
-		f.DurationVar(&o.duration, "duration", defaultDuration, "load on each target in each round")
-		f.IntVar(&o.rounds, "rounds", 3, "rounds; the targets take turns in each")
-		f.DurationVar(&o.ttl, "ttl", 0, "expiry of written keys, whole seconds; 0: none")
+		f.Float64Var(&o.rate, "rate", 0, "requests per second to each target; 0: unlimited")
+		f.DurationVar(&o.duration, "duration", defaultDuration, "run time per target and round")
+		f.IntVar(&o.rounds, "rounds", 3, "number of rounds; each runs every target in turn")
+		f.DurationVar(&o.ttl, "ttl", 0, "TTL of written keys, in whole seconds; 0: none")
 		f.BoolVar(&o.preload, "preload", true, "write every key once before the first round")
-		f.StringSliceVar(&o.workloads, "workload", nil, "workloads on Redis data types, separated by commas, or all; or hitratio; see above")
-		f.StringVar(&o.protocol, "protocol", protoText.String(), "how memcached targets are spoken to: "+strings.Join(protocolNames[protoText:], ", "))
-		f.IntVar(&o.multi, "multi", 0, "keys that a read asks for at once (MGET, get with many keys, quiet gets in meta and binary); 0: one")
-		f.BoolVar(&o.verify, "verify", false, "check every value read against its key; mismatches and errors end in exit status 1")
+		f.StringSliceVar(&o.workloads, "workload", nil, "comma-separated workloads on Redis data types, all, or hitratio; see above")
+		f.StringVar(&o.protocol, "protocol", protoText.String(), "protocol for memcached targets: "+strings.Join(protocolNames[protoText:], ", "))
+		f.IntVar(&o.multi, "multi", 0, "keys per read (MGET, multi-key get, or quiet gets in meta and binary); 0: one")
+		f.BoolVar(&o.verify, "verify", false, "verify every value read; mismatches and errors cause exit status 1")
 	},
 	run: runSpeed,
 }

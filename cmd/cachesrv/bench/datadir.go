@@ -42,7 +42,7 @@ func (s *session) directory() (string, error) {
 func (s *session) fitForFiles(command string) error {
 	for _, t := range s.targets {
 		if t.recipe == nil || t.proto != protoRedis {
-			return fmt.Errorf("%s: bench %s is about Redis servers that --spawn starts, in directories of their own", t.name, command)
+			return fmt.Errorf("%s: bench %s supports only Redis servers started by --spawn, each in its own directory", t.name, command)
 		}
 	}
 	return nil

@@ -138,7 +138,7 @@ func TestServerThatClosesIsNamed(t *testing.T) {
 
 func TestOtherProtocolIsNamed(t *testing.T) {
 	overTransports(t, func(t *testing.T, portable bool) {
-		for answer, want := range map[string]string{"HELLO?\r\n": "not the redis protocol", "+OK\r\n+OK\r\n": "nobody asked for"} {
+		for answer, want := range map[string]string{"HELLO?\r\n": "not the redis protocol", "+OK\r\n+OK\r\n": "unexpected bytes"} {
 			f := &fakeRedis{answer: func(words []string, usual string) string {
 				if words[0] == "PING" {
 					return usual

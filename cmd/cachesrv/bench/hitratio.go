@@ -50,7 +50,7 @@ func runHitRatio(ctx context.Context, s *session) (*report, error) {
 		return nil, err
 	}
 	if len(o.workloads) > 1 {
-		return nil, fmt.Errorf("--workload %s has a table of its own: name no other with it", hitRatio)
+		return nil, fmt.Errorf("--workload %s cannot be combined with other workloads", hitRatio)
 	}
 	o.unless("keys", func() { o.keys = ratioKeys })
 	o.unless("value-size", func() { o.valueSize = ratioValueSize })

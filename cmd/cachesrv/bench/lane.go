@@ -249,7 +249,7 @@ func (l *lane) idle() bool { return l.answered == len(l.batch) }
 func (g *laneGroup) receive(l *lane, data []byte, now int64) (idle bool, err error) {
 	for len(data) > 0 {
 		if l.answered == len(l.batch) {
-			return true, fmt.Errorf("%d bytes nobody asked for, starting with %.40q", len(data), data)
+			return true, fmt.Errorf("%d unexpected bytes, starting with %.40q", len(data), data)
 		}
 		taken, done, err := l.parser.next(data, &g.reply)
 		if err != nil {

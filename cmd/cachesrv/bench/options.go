@@ -78,10 +78,9 @@ func (o *options) unless(flag string, set func()) {
 const stdoutName = "-"
 
 func targetFlags(f *pflag.FlagSet, o *options) {
-	f.StringArrayVar(&o.spawn, "spawn", nil, "servers to start and stop, separated by commas: redis, memcached (this binary), or the path of a "+
-		"redis-server, valkey-server or memcached with its arguments behind it")
+	f.StringArrayVar(&o.spawn, "spawn", nil, "comma-separated servers to start and stop: redis, memcached (this binary), or the path of a redis-server, valkey-server or memcached followed by its arguments")
 	secureFlags(f, &o.tls)
-	f.IntSliceVar(&o.pids, "pid", nil, "process ids of the target URLs, in their order; 0 or none: looked up if local")
+	f.IntSliceVar(&o.pids, "pid", nil, "PIDs of the target URLs, in the same order; 0 or omitted: detected for local targets")
 }
 
 func outputFlags(f *pflag.FlagSet, o *options) {
@@ -90,30 +89,30 @@ func outputFlags(f *pflag.FlagSet, o *options) {
 	f.Lookup("json").NoOptDefVal = stdoutName
 	f.Lookup("csv").NoOptDefVal = stdoutName
 	f.StringVar(&o.html, "html", "", "write a report with charts to this file")
-	f.BoolVarP(&o.quiet, "quiet", "q", false, "no progress on standard error")
+	f.BoolVarP(&o.quiet, "quiet", "q", false, "do not print progress to standard error")
 }
 
 // keyFlags are about the keys and values; the defaults differ between scenarios.
 func keyFlags(f *pflag.FlagSet, o *options, keys uint64, valueSize string) {
 	f.Uint64Var(&o.keys, "keys", keys, "number of keys")
-	f.IntVar(&o.keySize, "key-size", 16, "bytes of a key")
-	f.StringVar(&o.valueSize, "value-size", valueSize, "bytes of a value, or a range such as 16-256")
-	f.Uint64Var(&o.seed, "seed", 1, "seed of all random choices; equal for every target")
+	f.IntVar(&o.keySize, "key-size", 16, "key size in bytes")
+	f.StringVar(&o.valueSize, "value-size", valueSize, "value size in bytes, or a range such as 16-256")
+	f.Uint64Var(&o.seed, "seed", 1, "random seed, the same for every target")
 }
 
 func connectionFlags(f *pflag.FlagSet, o *options) {
 	f.IntVar(&o.connections, "connections", 50, "connections to each target")
-	f.IntVar(&o.threads, "threads", 1, "threads of the load generator")
-	f.BoolVar(&o.portable, "portable", false, "use the portable generator, a goroutine per connection")
+	f.IntVar(&o.threads, "threads", 1, "load generator threads")
+	f.BoolVar(&o.portable, "portable", false, "use the portable load generator, with one goroutine per connection")
 }
 
 func pipelineFlag(f *pflag.FlagSet, o *options, pipeline int) {
-	f.IntVar(&o.pipeline, "pipeline", pipeline, "requests sent at once on a connection")
+	f.IntVar(&o.pipeline, "pipeline", pipeline, "pipeline depth per connection")
 }
 
 func mixFlags(f *pflag.FlagSet, o *options) {
-	f.StringVar(&o.ratio, "ratio", "1:10", "writes to reads, SET:GET")
-	f.StringVar(&o.dist, "dist", distZipf, "which keys: "+strings.Join(distributions, ", "))
+	f.StringVar(&o.ratio, "ratio", "1:10", "ratio of writes to reads, SET:GET")
+	f.StringVar(&o.dist, "dist", distZipf, "key distribution: "+strings.Join(distributions, ", "))
 	f.Float64Var(&o.zipfS, "zipf-s", 0.99, "exponent of the zipf distribution")
 }
 
@@ -163,7 +162,7 @@ func (o *options) check() error {
 	case o.threads < 0 || o.threads > 1024:
 		return fmt.Errorf("--threads %d: 1 to 1024", o.threads)
 	case o.rate < 0 || math.IsNaN(o.rate) || math.IsInf(o.rate, 0):
-		return fmt.Errorf("--rate %v: requests per second, 0 for as fast as it goes", o.rate)
+		return fmt.Errorf("--rate %v: must be requests per second, or 0 for unlimited", o.rate)
 	case o.ttl < 0 || o.ttl%time.Second != 0:
 		return fmt.Errorf("--ttl %v: whole seconds, 0 for none", o.ttl)
 	case o.dist != "" && !slices.Contains(distributions, o.dist):
@@ -214,7 +213,7 @@ func (o *options) targets() ([]*target, error) {
 	for i, text := range o.urls {
 		t, err := parseTarget(text)
 		if err != nil && !strings.Contains(text, "://") && (o.json == stdoutName || o.csv == stdoutName) {
-			return nil, fmt.Errorf("%w; a file behind --json or --csv is written with =: --json=%s", err, text)
+			return nil, fmt.Errorf("%w; a file name for --json or --csv requires =, as in --json=%s", err, text)
 		}
 		if err != nil {
 			return nil, err

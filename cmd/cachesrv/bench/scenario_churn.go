@@ -12,20 +12,20 @@ import (
 
 var churnScenario = scenario{
 	name:  "churn [target...]",
-	short: "A full cache of changing sizes: how much of its memory holds live data",
-	long: `Churn limits a server's memory to --limit and fills it over and over, each time with values of other sizes: small ones
-where large ones were, and the other way round. Then it reads all keys back and compares the bytes of the keys and values
-that are still there with the resident memory that they add to the empty server. The same is done on a new server
-that got only the last sizes: the difference is what changing sizes cost, in holes that nothing fits in. A server given
-by URL must be empty, or is emptied with --flush before each, and keeps the limit afterwards.`,
+	short: "Measure memory efficiency of a full cache as value sizes change",
+	long: `Limit a server's memory to --limit and fill it repeatedly, alternating between small and large values. Then read
+all keys back and compare the size of the remaining keys and values with the growth in resident memory. The same
+is measured on a new server that received only the final sizes; the difference is the fragmentation caused by
+changing sizes. A server given by URL must be empty, or is flushed before each run with --flush, and keeps the
+limit afterwards.`,
 	examples: `  cachesrv bench churn --spawn memcached,/usr/bin/memcached
   cachesrv bench churn --spawn redis,/usr/bin/redis-server --limit 256mb`,
 	flags: func(f *pflag.FlagSet, o *options) {
 		f.StringVar(&o.limit, "limit", "1gb", "the memory limit")
-		f.IntVar(&o.keySize, "key-size", 16, "bytes of a key")
-		f.Uint64Var(&o.seed, "seed", 1, "seed of all random choices; equal for every target")
-		f.DurationVar(&o.settle, "settle", 12*time.Second, "wait before memory is read; allocators keep free pages for some ten seconds")
-		f.BoolVar(&o.flush, "flush", false, "empty servers given by URL first")
+		f.IntVar(&o.keySize, "key-size", 16, "key size in bytes")
+		f.Uint64Var(&o.seed, "seed", 1, "random seed, the same for every target")
+		f.DurationVar(&o.settle, "settle", 12*time.Second, "delay before measuring memory; allocators keep free pages for about ten seconds")
+		f.BoolVar(&o.flush, "flush", false, "flush servers given by URL first")
 		pipelineFlag(f, o, 16)
 		connectionFlags(f, o)
 	},
@@ -104,7 +104,7 @@ func (s *session) churn(ctx context.Context, t *target, limit int64, fillings []
 		return nil, err
 	}
 	if t.pid == 0 {
-		return nil, fmt.Errorf("%s: its process is not known, and so is its memory; --pid tells it", t.name)
+		return nil, fmt.Errorf("%s: cannot measure memory because its PID is unknown; pass --pid", t.name)
 	}
 	g, err := openGenerator(t, s.options.connections, s.options.threads, true, s.options.portable)
 	if err != nil {

@@ -12,20 +12,20 @@ import (
 
 var expireScenario = scenario{
 	name:  "expire [target...]",
-	short: "Many keys due in one second: when they are gone, and what others feel",
-	long: `Expire writes --keys keys that are all due in the same second, and reads other keys at a fixed --rate before
-and after it. It reports how many of the due keys the server still counts one second after they were due, when
-the last one was gone (DBSIZE, or curr_items of stats), and the readers' latency before and from then on.
-Memcached keeps time in whole seconds, and may drop keys up to a second late for that alone.`,
+	short: "Measure mass expiry: time to remove the keys, and latency of other clients",
+	long: `Write --keys keys that all expire in the same second, and read other keys at a fixed --rate before and after.
+The report shows how many expired keys the server still counts one second later, when the last one was removed
+(DBSIZE, or curr_items in stats), and the read latency before and after the expiry.
+Memcached keeps time in whole seconds, so it may remove keys up to a second late.`,
 	examples: `  cachesrv bench expire --spawn redis,/usr/bin/redis-server,memcached,/usr/bin/memcached
   cachesrv bench expire redis://127.0.0.1:6379 --keys 5000000 --rate 50000 --observe 10s`,
 	flags: func(f *pflag.FlagSet, o *options) {
 		keyFlags(f, o, 1_000_000, "32")
-		f.Uint64Var(&o.others, "others", 100_000, "keys without expiry that are read meanwhile")
+		f.Uint64Var(&o.others, "others", 100_000, "number of keys without a TTL that are read during the test")
 		f.Float64Var(&o.rate, "rate", 10_000, "reads per second")
-		f.DurationVar(&o.observe, "observe", 4*time.Second, "how long latencies are taken before the keys are due, and after")
-		f.DurationVar(&o.dueIn, "due-in", 0, "time for writing the keys before they are due; 0: as the first writes suggest")
-		f.DurationVar(&o.patient, "patience", 30*time.Second, "how long to wait for the keys to be gone")
+		f.DurationVar(&o.observe, "observe", 4*time.Second, "how long to measure latency before and after the keys expire")
+		f.DurationVar(&o.dueIn, "due-in", 0, "time allowed for writing the keys before they expire; 0: estimated from the first writes")
+		f.DurationVar(&o.patient, "patience", 30*time.Second, "how long to wait for the keys to be removed")
 		pipelineFlag(f, o, 1)
 		connectionFlags(f, o)
 	},
@@ -81,7 +81,7 @@ func (s *session) expireOn(ctx context.Context, r *report, t *target) ([]float64
 		return nil, err
 	}
 	defer g.close()
-	res, err := s.load(ctx, g, s.loadPhase(others, expiry{}, 0), "writing the keys that stay")
+	res, err := s.load(ctx, g, s.loadPhase(others, expiry{}, 0), "writing keys without a TTL")
 	if err != nil {
 		return nil, err
 	}
@@ -95,7 +95,7 @@ func (s *session) expireOn(ctx context.Context, r *report, t *target) ([]float64
 	}
 	if n, err := keysOf(t); err != nil || n < base+int64(o.keys) {
 		if err == nil {
-			err = fmt.Errorf("%s: holds %d of %d keys before they are due: writing took too long (--due-in), or it evicts",
+			err = fmt.Errorf("%s: has only %d of %d keys before the expiry: writing took too long (raise --due-in), or keys were evicted",
 				t.name, n-base, o.keys)
 		}
 		return nil, err
@@ -103,7 +103,7 @@ func (s *session) expireOn(ctx context.Context, r *report, t *target) ([]float64
 	if err := rest(ctx, time.Until(at.Add(-o.observe))); err != nil {
 		return nil, err
 	}
-	before, err := s.readOthers(ctx, g, others, time.Until(at), "before they are due")
+	before, err := s.readOthers(ctx, g, others, time.Until(at), "before the expiry")
 	if err != nil {
 		return nil, err
 	}
@@ -111,7 +111,7 @@ func (s *session) expireOn(ctx context.Context, r *report, t *target) ([]float64
 		missing, cpuPercent(before), missing}
 	w := &vanishing{target: t, base: base, keys: int64(o.keys), due: at, patience: o.patient}
 	watched := guarded(func(err error) { w.err = err }, func() { w.err = w.watch(ctx) })
-	after, err := s.readOthers(ctx, g, others, time.Until(at.Add(o.observe)), "after they were due")
+	after, err := s.readOthers(ctx, g, others, time.Until(at.Add(o.observe)), "after the expiry")
 	<-watched
 	if err == nil {
 		err = w.err
@@ -120,10 +120,10 @@ func (s *session) expireOn(ctx context.Context, r *report, t *target) ([]float64
 		return nil, err
 	}
 	if skipped := before.skipped + after.skipped; skipped > (before.done+after.done)/100 {
-		r.note("%s: %d reads of the schedule were left out because this client did not get the processor in time", t.name, skipped)
+		r.note("%s: %d scheduled reads were skipped because the load generator was starved of CPU", t.name, skipped)
 	}
 	if w.left > 0 {
-		r.note("%s: %d keys were still counted %v after they were due", t.name, w.left, o.patient)
+		r.note("%s: %d keys were still counted %v after they expired", t.name, w.left, o.patient)
 	}
 	figures[0], figures[1], figures[2] = w.afterSecond, w.half, w.gone
 	figures[4], figures[7] = quantile(after, 99), quantile(after, 99.9)
@@ -145,7 +145,7 @@ func dueTime(o *options, sample *phaseResult) time.Time {
 // readOthers reads the keys that stay, at the fixed rate.
 func (s *session) readOthers(ctx context.Context, g *generator, k *keyspace, d time.Duration, what string) (*phaseResult, error) {
 	if d <= 0 {
-		return nil, fmt.Errorf("%s: no time left to read %s; --due-in gives more", g.target.name, what)
+		return nil, fmt.Errorf("%s: no time left to read %s; raise --due-in", g.target.name, what)
 	}
 	o := s.options
 	p := &phase{

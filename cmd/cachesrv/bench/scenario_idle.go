@@ -14,16 +14,16 @@ import (
 
 var idleScenario = scenario{
 	name:  "idle [target...]",
-	short: "Idle connections: memory of each, and CPU of the idle server",
-	long: `Idle loads --keys keys, opens --clients connections that send one request each and then nothing, and reports the
-resident memory that each one adds and the CPU time that the server takes while all are idle for --observe.
-Started servers get a limit on connections that is high enough.`,
+	short: "Measure memory per idle connection and CPU usage of an idle server",
+	long: `Load --keys keys and open --clients connections that each send one request and then stay idle. The report shows the
+resident memory per connection and the server's CPU time over --observe.
+Spawned servers get a sufficient connection limit.`,
 	examples: `  cachesrv bench idle --spawn redis,/usr/bin/redis-server,memcached,/usr/bin/memcached
   cachesrv bench idle redis://127.0.0.1:6379 --clients 2000 --observe 30s`,
 	flags: func(f *pflag.FlagSet, o *options) {
 		f.IntVar(&o.clients, "clients", 10_000, "idle connections")
-		f.DurationVar(&o.observe, "observe", 10*time.Second, "how long the idle server is watched")
-		f.DurationVar(&o.settle, "settle", time.Second, "wait before memory is read")
+		f.DurationVar(&o.observe, "observe", 10*time.Second, "how long to observe the idle server")
+		f.DurationVar(&o.settle, "settle", time.Second, "delay before measuring memory")
 		keyFlags(f, o, 1_000_000, "32")
 		pipelineFlag(f, o, 16)
 		connectionFlags(f, o)

@@ -13,21 +13,21 @@ import (
 
 var maxmemoryScenario = scenario{
 	name:  "maxmemory [target...]",
-	short: "A flood of writes at a memory limit: how far memory goes over it",
-	long: `Maxmemory limits a server's memory to --limit and floods it with writes of more keys than fit. All the while it
-samples the memory that the server says it uses (used_memory of INFO, or bytes of stats) and its resident
-memory, and reports the highest. Started servers get the limit as an argument (a Redis without a policy of its own
-the policy allkeys-lru), running ones by CONFIG SET or cache_memlimit; they keep it afterwards.`,
+	short: "Measure how far a write flood pushes memory over the limit",
+	long: `Limit a server's memory to --limit and flood it with writes of more keys than fit. The report shows the peaks of
+the memory that the server reports (used_memory in INFO, or bytes in stats) and of its resident memory.
+Spawned servers get the limit as an argument, and Redis servers default to allkeys-lru. Running servers get it
+through CONFIG SET or cache_memlimit, and keep it afterwards.`,
 	examples: `  cachesrv bench maxmemory --spawn redis,/usr/bin/redis-server --limit 256mb
   cachesrv bench maxmemory --spawn memcached,/usr/bin/memcached --limit 64mb --value-size 16-4096 --duration 20s`,
 	flags: func(f *pflag.FlagSet, o *options) {
 		f.StringVar(&o.limit, "limit", "128mb", "the memory limit")
 		keyFlags(f, o, 4_000_000, "16-1024")
-		f.StringVar(&o.dist, "dist", distUniform, "which keys are written: zipf, uniform or sequential")
+		f.StringVar(&o.dist, "dist", distUniform, "key distribution: zipf, uniform or sequential")
 		f.Float64Var(&o.zipfS, "zipf-s", 0.99, "exponent of the zipf distribution")
-		f.DurationVar(&o.ttl, "ttl", 0, "expiry of written keys, whole seconds; 0: none")
+		f.DurationVar(&o.ttl, "ttl", 0, "TTL of written keys, in whole seconds; 0: none")
 		f.DurationVar(&o.duration, "duration", 10*time.Second, "how long the flood lasts")
-		f.IntVar(&o.rounds, "rounds", 1, "rounds; the targets take turns in each")
+		f.IntVar(&o.rounds, "rounds", 1, "number of rounds; each runs every target in turn")
 		pipelineFlag(f, o, 16)
 		connectionFlags(f, o)
 	},
@@ -153,7 +153,7 @@ func (s *session) flood(ctx context.Context, r *report, t *target, keys *keyspac
 		return 100 * float64(v-limit) / float64(limit)
 	}
 	if w.evicted == 0 {
-		r.note("%s: nothing was evicted, so the flood did not reach the limit; --keys, --value-size or --duration raise it", t.name)
+		r.note("%s: nothing was evicted, so the limit was not reached; raise --keys, --value-size or --duration", t.name)
 	}
 	perCPU := missing
 	if res.serverCPU > 0 {

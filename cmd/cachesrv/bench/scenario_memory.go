@@ -12,13 +12,13 @@ import (
 
 var memoryScenario = scenario{
 	name:  "memory [target...]",
-	short: "Resident memory that keys add: fresh, with expiry, after overwriting",
-	long: `Memory measures the resident memory that --keys keys add to a server: freshly loaded, loaded with an expiry,
-and after every key was overwritten three times with values of other sizes, beside a fresh load of those final
-values. A server started with --spawn is started anew for each; one given by URL must be empty, or is emptied
-with --flush before each, and then what it keeps of earlier memory counts as not added.
+	short: "Measure resident memory of keys: fresh, with a TTL, and after overwriting",
+	long: `Measure the resident memory that --keys keys add to a server: freshly loaded, loaded with a TTL, and after
+overwriting every key three times with values of other sizes, compared with a fresh load of the final values.
+A spawned server is restarted for each measurement. A server given by URL must be empty, or is flushed before
+each one with --flush; memory that it retains from earlier runs is not counted.
 
-With --shape it is instead what data sets of Redis types add, each of --keys items in all:
+With --shape, data sets of Redis types are measured instead, each with --keys items in total:
 ` + catalogue(shapes),
 	examples: `  cachesrv bench memory --spawn redis,/usr/bin/redis-server,/usr/bin/memcached
   cachesrv bench memory --spawn redis --keys 10000000 --json
@@ -29,10 +29,10 @@ With --shape it is instead what data sets of Redis types add, each of --keys ite
 		keyFlags(f, o, 1_000_000, "32")
 		pipelineFlag(f, o, 16)
 		connectionFlags(f, o)
-		f.DurationVar(&o.ttl, "ttl", time.Hour, "expiry of the keys in the run with expiry")
-		f.DurationVar(&o.settle, "settle", time.Second, "wait before memory is read")
-		f.StringSliceVar(&o.shapes, "shape", nil, "data sets of Redis types to weigh, separated by commas, or all; see above")
-		f.BoolVar(&o.flush, "flush", false, "empty servers given by URL first")
+		f.DurationVar(&o.ttl, "ttl", time.Hour, "TTL of the keys in the run with a TTL")
+		f.DurationVar(&o.settle, "settle", time.Second, "delay before measuring memory")
+		f.StringSliceVar(&o.shapes, "shape", nil, "comma-separated data sets of Redis types to measure, or all; see above")
+		f.BoolVar(&o.flush, "flush", false, "flush servers given by URL first")
 	},
 	run: runMemory,
 }
@@ -131,7 +131,7 @@ func (s *session) added(ctx context.Context, t *target, phases ...*phase) (int64
 // weight is the RSS that what fill writes, this many keys, adds to an empty server.
 func (s *session) weight(ctx context.Context, t *target, keys uint64, fill func() error) (int64, error) {
 	if t.pid == 0 {
-		return 0, fmt.Errorf("%s: its process is not known, and so is its memory; --pid tells it", t.name)
+		return 0, fmt.Errorf("%s: cannot measure memory because its PID is unknown; pass --pid", t.name)
 	}
 	if err := rest(ctx, s.options.settle); err != nil {
 		return 0, err
@@ -157,7 +157,7 @@ func (s *session) weight(ctx context.Context, t *target, keys uint64, fill func(
 func holdsAll(t *target, keys uint64) error {
 	n, err := keysOf(t)
 	if err == nil && n < int64(keys) {
-		err = fmt.Errorf("%s: holds %d of %d keys: it evicts, so its memory says nothing; give it more", t.name, n, keys)
+		err = fmt.Errorf("%s: has only %d of %d keys: eviction invalidates the measurement; raise its memory limit", t.name, n, keys)
 	}
 	return err
 }
@@ -186,7 +186,7 @@ func (s *session) empty(ctx context.Context, t *target) error {
 		return err
 	}
 	if !s.options.flush {
-		return fmt.Errorf("%s: holds %d keys; give an empty server, or --flush to empty it", t.name, n)
+		return fmt.Errorf("%s: holds %d keys; use an empty server, or pass --flush", t.name, n)
 	}
 	k, err := openControl(t)
 	if err != nil {

@@ -35,7 +35,7 @@ func TestMemoryScenarioRefusesAnEvictingServer(t *testing.T) {
 	memcached := spawn[strings.IndexByte(spawn, ',')+1:]
 	// With several threads memcached refuses a value now and then, where another one is at the keys that it would evict.
 	_, err := call(t, "memory", "--spawn", memcached+" -m 2 -t 1 -o no_modern", "--keys", "100000", "--settle", "1ms")
-	if err == nil || !strings.Contains(err.Error(), "evicts") {
+	if err == nil || !strings.Contains(err.Error(), "eviction invalidates the measurement") {
 		t.Errorf("%v", err)
 	}
 }

@@ -12,22 +12,22 @@ import (
 
 var restartScenario = scenario{
 	name:  "restart --spawn SERVER,...",
-	short: "Starting with data on the disk: time and CPU until all of it is loaded",
-	long: `Restart has the first server write --keys keys, as a snapshot (RDB) and as an append-only file (AOF) of as many
-writes, gives every server a copy of the same files, and starts each with them in turn, --rounds times. The time
-counts from the start until the server serves, and so does the CPU time that it took; the files are in the system's
-cache. Directories are made where temporary files go (TMPDIR).
+	short: "Measure the time and CPU needed to load data at startup",
+	long: `The first server writes --keys keys, both as a snapshot (RDB) and as an append-only file (AOF) with one write per
+key. Every server gets a copy of these files and is started with them in turn, --rounds times. Elapsed time and CPU
+time are measured from process start until the server serves requests, with the files in the page cache.
+Data directories are created in TMPDIR.
 
-The data, each of --keys keys:` + catalogue(dataSets),
+The data sets, each with --keys keys:` + catalogue(dataSets),
 	examples: `  cachesrv bench restart --spawn /usr/bin/redis-server,redis
   cachesrv bench restart --spawn /usr/bin/redis-server,redis --keys 5000000 --data all --rounds 5
   cachesrv bench restart --spawn /usr/bin/redis-server,redis --from aof`,
 	flags: func(f *pflag.FlagSet, o *options) {
 		f.Uint64Var(&o.keys, "keys", 1_000_000, "number of keys")
-		f.Uint64Var(&o.seed, "seed", 1, "seed of all random choices")
+		f.Uint64Var(&o.seed, "seed", 1, "random seed")
 		f.StringSliceVar(&o.shapes, "data", []string{"strings"}, "data sets, separated by commas, or all; see above")
-		f.StringSliceVar(&o.forms, "from", []string{formRDB, formAOF}, "what is loaded: rdb, aof or both")
-		f.IntVar(&o.rounds, "rounds", 3, "rounds; the servers take turns in each")
+		f.StringSliceVar(&o.forms, "from", []string{formRDB, formAOF}, "format to load: rdb, aof or both")
+		f.IntVar(&o.rounds, "rounds", 3, "number of rounds; each runs every server in turn")
 	},
 	run: runRestart,
 }
@@ -175,7 +175,7 @@ func (s *session) restartOf(ctx context.Context, t *target, dir, form string, ke
 	if n, err := keysOf(t); err != nil {
 		return nil, err
 	} else if n != keys {
-		return nil, fmt.Errorf("%s: %d keys after the start, and not %d", t.name, n, keys)
+		return nil, fmt.Errorf("%s: %d keys after startup, expected %d", t.name, n, keys)
 	}
 	seconds := missing
 	if cpu >= 0 {

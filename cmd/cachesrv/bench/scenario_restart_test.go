@@ -20,7 +20,7 @@ func TestRestartScenario(t *testing.T) {
 func TestRestartRefusals(t *testing.T) {
 	spawn := redisServer(t)
 	for want, args := range map[string][]string{
-		"--spawn starts": {"redis://127.0.0.1:1"}, `--from "x"`: {"--spawn", spawn, "--from", "x"},
+		"started by --spawn": {"redis://127.0.0.1:1"}, `--from "x"`: {"--spawn", spawn, "--from", "x"},
 		`--data "x"`: {"--spawn", spawn, "--data", "x"}, "--keys must": {"--spawn", spawn, "--keys", "0"},
 	} {
 		if strings.HasPrefix(args[0], "redis:") {

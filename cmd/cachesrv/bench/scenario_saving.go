@@ -12,13 +12,13 @@ import (
 
 var savingScenario = scenario{
 	name:  "saving --spawn SERVER,...",
-	short: "BGSAVE: its time, CPU and memory, and the latency of clients meanwhile",
-	long: `Saving fills every server with --keys keys and has it save them (BGSAVE) twice in each round: once with nothing
-else to do, and once beside a mix of reads and writes at --rate, whose latency is compared with that of the same mix
-before. A rate that keeps the processor busy measures how it is shared, not what saving does to clients.
+	short: "Measure BGSAVE: duration, CPU, memory and client latency",
+	long: `Fill every server with --keys keys and run BGSAVE twice per round: once while idle, and once during a mix of reads
+and writes at --rate, whose latency is compared with the same mix before the save. A rate that saturates the CPU
+measures CPU sharing rather than the effect of saving on clients.
 
-Memory is what resident memory grows by at most beside the mix, while saving, over what it was after the first save; where saving is
-done by a child process, what that one has for itself is added. Directories are made where temporary files go (TMPDIR).`,
+Memory is the peak growth in resident memory while saving under load, relative to its size after the first save. If a
+child process does the saving, its private memory is added. Data directories are created in TMPDIR.`,
 	examples: `  cachesrv bench saving --spawn /usr/bin/redis-server,redis
   cachesrv bench saving --spawn /usr/bin/redis-server,redis --keys 5000000 --ratio 1:1 --rate 40000`,
 	flags: func(f *pflag.FlagSet, o *options) {
@@ -26,9 +26,9 @@ done by a child process, what that one has for itself is added. Directories are 
 		mixFlags(f, o)
 		pipelineFlag(f, o, 1)
 		connectionFlags(f, o)
-		f.Float64Var(&o.rate, "rate", 10_000, "requests per second to each target; 0: as fast as it goes")
-		f.DurationVar(&o.duration, "duration", defaultDuration, "how long the mix runs before")
-		f.IntVar(&o.rounds, "rounds", 3, "rounds; the servers take turns in each")
+		f.Float64Var(&o.rate, "rate", 10_000, "requests per second to each target; 0: unlimited")
+		f.DurationVar(&o.duration, "duration", defaultDuration, "how long the mix runs before the save")
+		f.IntVar(&o.rounds, "rounds", 3, "number of rounds; each runs every server in turn")
 	},
 	run: runSaving,
 }

@@ -34,11 +34,11 @@ type secureOptions struct {
 }
 
 func secureFlags(f *pflag.FlagSet, o *secureOptions) {
-	f.BoolVar(&o.on, "tls", false, "speak TLS; servers of --spawn are started with a TLS port and a certificate made for the run")
-	f.StringVar(&o.cacert, "cacert", "", "authorities that the servers' certificates must come from; empty: the system's")
-	f.StringVar(&o.cert, "cert", "", "client certificate to show")
-	f.StringVar(&o.key, "key", "", "key of the client certificate")
-	f.BoolVar(&o.insecure, "insecure", false, "take any certificate")
+	f.BoolVar(&o.on, "tls", false, "use TLS; spawned servers get a TLS port and a temporary certificate")
+	f.StringVar(&o.cacert, "cacert", "", "CA certificates for verifying the servers; empty: the system's")
+	f.StringVar(&o.cert, "cert", "", "client certificate to present")
+	f.StringVar(&o.key, "key", "", "private key of the client certificate")
+	f.BoolVar(&o.insecure, "insecure", false, "skip certificate verification")
 }
 
 // client makes the configuration of connections; nil without TLS.
@@ -90,7 +90,7 @@ func (o *secureOptions) apply(targets []*target, dir func() (string, error)) err
 			}
 			started = config.Clone()
 			if started.RootCAs, cert, key, err = selfSigned(place); err != nil {
-				return fmt.Errorf("a certificate for the run: %w", err)
+				return fmt.Errorf("cannot create a temporary certificate: %w", err)
 			}
 		}
 		t.secure = started

@@ -70,7 +70,7 @@ func (s *session) fitForTypes(flag string, meaningless ...string) error {
 func (s *session) without(flag string, meaningless ...string) error {
 	for _, name := range meaningless {
 		if s.options.given(name) {
-			return fmt.Errorf("--%s says nothing with %s, which loads in its own way", name, flag)
+			return fmt.Errorf("--%s cannot be combined with %s, which defines its own load", name, flag)
 		}
 	}
 	return nil
@@ -190,7 +190,7 @@ func (s *session) leave(ctx context.Context, r *report, w *workload, field []*en
 func (r *report) fail(w *workload, t *target, err error) {
 	r.note("%s failed on %v", w.name, err) // err begins with the target's name
 	if r.failure == nil {
-		r.failure = fmt.Errorf("%w: %s on %s, and whatever else is told below the table", errWorkload, w.name, t.name)
+		r.failure = fmt.Errorf("%w: %s on %s; see the notes below the table", errWorkload, w.name, t.name)
 	}
 }
 
@@ -267,5 +267,5 @@ func seriesFigures(e *entrant, p *phaseResult) []float64 {
 
 var (
 	errWorkload = errors.New("a workload failed")
-	errPairs    = errors.New("workloads of pairs need the transport of Linux, without --portable")
+	errPairs    = errors.New("workloads with connection pairs require Linux and cannot be used with --portable")
 )

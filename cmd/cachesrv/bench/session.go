@@ -63,7 +63,7 @@ func (s *session) find(t *target) error {
 		t.pid = findPID(t)
 	}
 	if t.pid == 0 {
-		s.progress.say("%s: its process is not known here, so no figures on CPU and memory (--pid tells it)", t.name)
+		s.progress.say("%s: no CPU or memory measurements because its PID is unknown (pass --pid)", t.name)
 	}
 	return nil
 }

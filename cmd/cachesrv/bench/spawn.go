@@ -170,7 +170,7 @@ func (t *target) await(ctx context.Context) error {
 			return fmt.Errorf("%s: the server did not start: %s", t.name, end)
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("%s: no answer %v after its start: %w", t.name, patience, err)
+			return fmt.Errorf("%s: no response %v after startup: %w", t.name, patience, err)
 		}
 		select {
 		case <-ctx.Done():

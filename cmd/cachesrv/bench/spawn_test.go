@@ -148,7 +148,7 @@ func TestServerThatDiesIsNamed(t *testing.T) {
 	kill(t, x.pid)
 	<-x.process.done
 	_, err := g.run(context.Background(), loadOf(k, 4))
-	if err == nil || !strings.Contains(err.Error(), "redis-server: the server is gone (signal: killed") {
+	if err == nil || !strings.Contains(err.Error(), "redis-server: the server has exited (signal: killed") {
 		t.Errorf("%v", err)
 	}
 }

@@ -162,7 +162,7 @@ func quantile(p *phaseResult, q float64) float64 {
 func (r *report) judge(field []*contestant, verify bool) {
 	for _, c := range field {
 		if c.bad.skipped > c.bad.done/100 {
-			r.note("%s: %d requests of the schedule were left out because this client did not get the processor in time",
+			r.note("%s: %d scheduled requests were skipped because the load generator was starved of CPU",
 				c.target.name, c.bad.skipped)
 		}
 		bad := c.bad.wrong + c.bad.mismatched

@@ -96,7 +96,7 @@ func parseTarget(text string) (*target, error) {
 		return nil, fmt.Errorf("target %q: unknown scheme %q, not one of %s", text, u.Scheme, targetForms)
 	}
 	if u.RawQuery != "" || u.Fragment != "" {
-		return nil, fmt.Errorf("target %q: no options are known after the address", text)
+		return nil, fmt.Errorf("target %q: options after the address are not supported", text)
 	}
 	if u.User != nil {
 		if t.proto != protoRedis {
@@ -192,7 +192,7 @@ func (t *target) greet(c net.Conn) error {
 func (t *target) fault(err error) error {
 	if t.process != nil {
 		if end := t.process.ended(); end != "" {
-			return fmt.Errorf("%s: the server is gone (%s): %w", t.name, end, err)
+			return fmt.Errorf("%s: the server has exited (%s): %w", t.name, end, err)
 		}
 	}
 	return fmt.Errorf("%s: %w", t.name, err)
@@ -255,8 +255,7 @@ func spawnTarget(words []string) (*target, error) {
 			r.proto = protoText
 		case strings.HasPrefix(name, "redis-server"), strings.HasPrefix(name, "valkey-server"):
 		default:
-			return nil, fmt.Errorf("--spawn %q: it is not known how to start a %q, only redis-server, valkey-server"+
-				" and memcached; start it yourself and give its URL", r.program, name)
+			return nil, fmt.Errorf("--spawn %q: cannot start %q, only redis-server, valkey-server and memcached; start it yourself and give its URL", r.program, name)
 		}
 	}
 	return &target{name: name, proto: r.proto, network: "tcp", recipe: r}, nil

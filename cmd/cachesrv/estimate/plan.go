@@ -44,7 +44,7 @@ const (
 // Make finds the fewest shards for which there is a node type, and that type. A shard of more than about 100 GB takes long to copy: it is parted before.
 func (l Load) Make() (Plan, error) {
 	if l.Keys < 0 || l.Replicas < 0 || l.Replicas > 5 || l.Spare < 0 || l.Spare >= 1 {
-		return Plan{}, errors.New("want no less than 0 keys, 0 to 5 replicas, and less than all memory as spare")
+		return Plan{}, errors.New("keys must not be negative, replicas must be 0 to 5, and spare memory must be below 100 percent")
 	}
 	p := Plan{Data: int64(math.Ceil(l.Keys * l.KeyBytes))}
 	for p.Shards = 1; p.Shards <= mostShards; p.Shards++ {
@@ -56,7 +56,7 @@ func (l Load) Make() (Plan, error) {
 			return p.onHosts(l, max(cpus, 1)), nil
 		}
 	}
-	return Plan{}, errors.New("too much for 500 shards of the largest type, or of hosts with so much memory")
+	return Plan{}, errors.New("the cache does not fit into 500 shards of the largest node type, or of hosts of this size")
 }
 
 // node is the memory that a node's process needs.

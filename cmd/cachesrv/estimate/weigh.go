@@ -77,15 +77,15 @@ func (d Data) Weigh() (float64, error) {
 func (d *Data) check() error {
 	switch {
 	case !slices.Contains(Kinds(), d.Type):
-		return fmt.Errorf("no type %q: want one of %s", d.Type, strings.Join(Kinds(), ", "))
+		return fmt.Errorf("unknown type %q: want one of %s", d.Type, strings.Join(Kinds(), ", "))
 	case d.Engine == config.Memcached && d.Type != "string":
-		return fmt.Errorf("memcached has strings only, no %s", d.Type)
+		return fmt.Errorf("memcached supports only strings, not %s", d.Type)
 	case d.KeySize < 1 || d.KeySize > 64<<10:
-		return errors.New("a key has 1 byte to 64 KB")
+		return errors.New("the key size must be from 1 byte to 64 KB")
 	case d.ValueSize[0] < 0 || d.ValueSize[1] < d.ValueSize[0] || d.ValueSize[1] > 512<<20:
-		return errors.New("a value has 0 bytes to 512 MB")
+		return errors.New("the value size must be from 0 bytes to 512 MB")
 	case d.Type != "string" && (d.Elements < 1 || int64(d.Elements)*int64(d.ValueSize[1]+nameSize) > 1<<30):
-		return errors.New("a collection has at least one element, and here no more than 1 GB")
+		return errors.New("a collection must have at least one element and be at most 1 GB")
 	}
 	return nil
 }
