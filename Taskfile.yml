@@ -23,7 +23,7 @@ tasks:
     silent: true
 
   test:
-    desc: Install what the tests need and run all of them (the command in the README, and what CI runs)
+    desc: Install the test dependencies and run all tests (what CI runs)
     deps: [install]
     cmds:
       - task: lint
@@ -42,27 +42,27 @@ tasks:
         'unit=CGO_ENABLED=0 -vet=off -count=1 -timeout=60m {{.ALONE}}'
 
   install:
-    desc: Install the servers and clients that the tests compare with
+    desc: Install the reference servers and clients that the tests use
     cmds: [e2e/install.sh]
 
   build:
-    desc: Build bin/cachesrv as it is released, by the profile in release.pgo; two minutes of a core the first time, a quarter of it with PGO=off
+    desc: Build bin/cachesrv as released, optimized with release.pgo (two CPU-minutes the first time, a quarter of that with PGO=off)
     vars:
       COMMIT: {sh: 'git describe --always --dirty --abbrev=12 --exclude="*" 2>/dev/null || true'}
     cmds: # a static program, as it is packed
       - 'CGO_ENABLED=0 go build -pgo={{.PGO | default .PROFILE}} -ldflags "-X github.com/cachesrv/cachesrv/config.Commit={{.COMMIT}}" -o {{.BIN}} ./cmd/cachesrv'
 
   package:
-    desc: Write a .deb, an .rpm and a tarball for amd64 and arm64 to bin/packages; some minutes of a core, fewer with PGO=off
+    desc: Build a .deb, an .rpm and a tarball for amd64 and arm64 in bin/packages (several CPU-minutes, less with PGO=off)
     cmds: ['go run ./cmd/package -pgo={{.PGO | default .PROFILE}}']
 
   package:test:
-    desc: Install, upgrade, remove and purge the packages, and run the image, in directories of their own (part of e2e; needs root)
+    desc: Install, upgrade, remove and purge the packages, and run the image, in isolated directories (part of e2e; needs root)
     deps: [install, build]
     cmds: ['CACHESRV_BIN={{.BIN}} go test -count=1 -v ./e2e/packages']
 
   chart:test:
-    desc: The Helm chart against Helm's libraries and Kubernetes' types, which take two minutes to compile the first time
+    desc: Test the Helm chart with the Helm libraries and Kubernetes types (two minutes to compile the first time)
     deps: [install, build]
     cmds: ['CACHESRV_BIN={{.BIN}} go test -tags=chart -count=1 -v -run Chart ./e2e/manual']
 
@@ -79,27 +79,27 @@ tasks:
     cmds: ['go run ./e2e/suite "arenadebug=-tags=arenadebug {{.ARENA}}"']
 
   e2e:
-    desc: The real binary against real clients and real peers
+    desc: End-to-end tests of the binary with real clients and servers
     deps: [build]
     cmds: ['go run ./e2e/suite "e2e=CACHESRV_BIN={{.BIN}} -count=1 -p 1 ./e2e/..."']
 
   diff:
-    desc: Random commands to our server and the originals (another run each time; CACHESRV_SEED repeats one, CACHESRV_DIFF_COMMANDS sets how many)
+    desc: Compare replies to random commands with the reference servers (CACHESRV_SEED repeats a run, CACHESRV_DIFF_COMMANDS sets the count)
     deps: [build]
     cmds: ['CACHESRV_SEED=${CACHESRV_SEED:-random} CACHESRV_BIN={{.BIN}} go test -count=1 -v -run Differential ./e2e/diff']
 
   soak:
-    desc: Five hundred clients of every kind for ten minutes; afterwards everything is given back
+    desc: Run 500 mixed clients for ten minutes, then check that all resources are released
     deps: [build]
     cmds: ['CACHESRV_BIN={{.BIN}} CACHESRV_SOAK=10m go test -count=1 -v -timeout 15m ./e2e/soak']
 
   terraform:test:
-    desc: Terraform with Amazon's provider against the service, for some minutes; both have to be installed, as e2e/service/terraform_test.go says
+    desc: Test the service with Terraform and the AWS provider (several minutes; install both as described in e2e/service/terraform_test.go)
     deps: [build]
     cmds: ['CACHESRV_BIN={{.BIN}} go test -tags=terraform -count=1 -v -timeout 30m -run Terraform ./e2e/service']
 
   campaign:terraform:
-    desc: Terraform with Amazon's provider against the service, for some minutes; installs both from conda-forge into TERRAFORM_DIR (1.3 GB)
+    desc: Install Terraform and the AWS provider from conda-forge into TERRAFORM_DIR (1.3 GB), and test the service with them (several minutes)
     deps: [build]
     vars: {TERRAFORM_DIR: '{{.TERRAFORM_DIR | default "/opt/terraform"}}'}
     cmds:
@@ -107,7 +107,7 @@ tasks:
       - PATH={{.TERRAFORM_DIR}}/bin:$PATH TF_CLI_CONFIG_FILE={{.TERRAFORM_DIR}}/terraformrc CACHESRV_BIN={{.BIN}} go test -tags=terraform -count=1 -v -timeout 30m -run Terraform ./e2e/service
 
   campaign:simulation:
-    desc: 20,000 schedules of faults against groups and clusters in virtual time, in one process for each CPU; about 75 CPU-minutes (CACHESRV_SEED begins elsewhere)
+    desc: Simulate 20,000 fault schedules against groups and clusters in virtual time, one process per CPU (about 75 CPU-minutes; CACHESRV_SEED sets the first seed)
     cmds:
       - CGO_ENABLED=0 go test -c -o bin/simulation.test ./e2e/internal/simulation
       - >-
@@ -125,18 +125,18 @@ tasks:
         CACHESRV_RELEASED_BIN="$released/cachesrv-released" CACHESRV_BIN={{.BIN}} go test -tags=campaign -count=1 -p 1 -v -timeout 30m -run TestRollingUpgrade ./e2e/group ./e2e/cluster
 
   campaign:powercut:
-    desc: A hundred thousand power cuts of the append-only file, a thousand restarts of the whole engine, every change of the disk failing once (CACHESRV_SEED begins elsewhere)
+    desc: Simulate 100,000 power failures of the append-only file, 1,000 engine restarts, and a failure of each disk operation (CACHESRV_SEED sets the first seed)
     cmds:
       - CACHESRV_CUTS=100000 go test -count=1 -v -timeout 30m -run PowerCuts ./engine/redis/aof
       - CACHESRV_CUTS=100000 go test -count=1 -v -timeout 30m -run 'TestF2Engine|TestF3' ./engine/redis
 
   campaign:kill:
-    desc: A thousand kills each with appendfsync always, everysec and encrypted, and a thousand orderly ends, in load, rewrites and snapshots
+    desc: Kill the server 1,000 times each with appendfsync always, everysec and encryption, and shut it down cleanly 1,000 times, during load, rewrites and snapshots
     deps: [build]
     cmds: ["CACHESRV_KILLS=1000 CACHESRV_BIN={{.BIN}} go test -count=1 -v -timeout 90m -run 'TestF1Kill$|TestF1KillEncrypted|TestF16Storm' ./e2e/faults"]
 
   campaign:replication:
-    desc: A link cut every 200 ms a thousand times under 30,000 writes a second, roles changed a thousand times, a hundred kills in full copies and in the stream, and how long Sentinels take to replace a killed primary
+    desc: Cut the replication link 1,000 times (every 200 ms, at 30,000 writes per second), switch roles 1,000 times, kill servers 100 times during full syncs and streaming, and time Sentinel failovers
     deps: [build]
     cmds:
       - 'CACHESRV_BREAKS=1000 CACHESRV_WRITES=30000 CACHESRV_BIN={{.BIN}} go test -count=1 -v -timeout 90m -run TestF13Flap ./e2e/replication'
@@ -145,35 +145,35 @@ tasks:
       - 'CACHESRV_FAILOVERS=20 CACHESRV_BIN={{.BIN}} go test -tags=measure -count=1 -v -timeout 30m -run TestFailoverTime ./e2e/replication'
 
   campaign:cluster:
-    desc: Slots that move while nodes are killed, at each of the thirty steps and nodes that there are
+    desc: Kill nodes during slot migration, in each of the 30 combinations of step and node
     deps: [build]
     cmds: ["CACHESRV_KILLS=60 CACHESRV_BIN={{.BIN}} go test -count=1 -v -timeout 30m -run TestF5 ./e2e/cluster"]
 
   campaign:failover:
-    desc: Two hundred histories of clients through faults of every kind, checked, and a hundred killed primaries, some with the Raft leader, and how long there was none (part of it needs root; CACHESRV_HISTORY=30 has a history last half a minute)
+    desc: Check 200 client histories under mixed faults, and time 100 failovers after killing the primary, some with the Raft leader (partly needs root; CACHESRV_HISTORY=30 runs each history for 30 seconds)
     deps: [build]
     cmds: ["CACHESRV_SEED=${CACHESRV_SEED:-random} CACHESRV_HISTORIES=200 CACHESRV_FAILOVERS=100 CACHESRV_BIN={{.BIN}} go test -count=1 -v -timeout 90m -run 'TestHistories|TestKilledPrimaries' ./e2e/group"]
 
   campaign:scripts:
-    desc: A million random Lua programs, and as many scripts of a line, compared with redis-server (CACHESRV_SEED draws others)
+    desc: Compare a million random Lua programs and a million one-line scripts with redis-server (CACHESRV_SEED selects others)
     deps: [build]
     cmds: ["CACHESRV_SCRIPTS=1000000 CACHESRV_BIN={{.BIN}} go test -count=1 -v -timeout 90m -run 'TestLuaPrograms|TestScriptsAtRandom' ./e2e/diff"]
 
   campaign:hosts:
-    desc: A service on several hosts, each with a network of its own; hosts come, are lost, stay away and come back, also in the middle of everything that takes a while, as often as CACHESRV_LOSSES says (part of it belongs to e2e; needs root)
+    desc: Test a multi-host service, one network per host, while hosts join, fail and return, also during long operations (CACHESRV_LOSSES sets the count; partly in e2e; needs root)
     deps: [build]
     cmds: ['CACHESRV_BIN={{.BIN}} go test -tags=campaign -count=1 -v -timeout 60m ./e2e/hosts']
 
   fuzz:
-    desc: Every fuzz target for ten seconds
+    desc: Run every fuzz target for ten seconds
     cmds: [e2e/fuzz.sh 10s]
 
   profile:
-    desc: Write cmd/cachesrv/release.pgo anew, the profile by which the program is compiled
+    desc: Regenerate cmd/cachesrv/release.pgo, the profile for profile-guided optimization
     cmds: [cmd/cachesrv/profile.sh]
 
   lint:
-    desc: Formatting, and vet; lint:new looks at new code with more rules
+    desc: Check formatting and run go vet; lint:new applies more rules to new code
     env: {CGO_ENABLED: 0} # as most tests and the program, so that everything is compiled once
     cmds:
       - test -z "$(gofmt -l .)" || { gofmt -l .; exit 1; }
@@ -183,7 +183,7 @@ tasks:
       - go vet -pgo=off -tags=terraform ./e2e/service
 
   lint:new:
-    desc: golangci-lint on the lines written since the release; where e2e/install.sh could not install it, the first run compiles it, for some minutes
+    desc: Run golangci-lint on lines changed since the release (if e2e/install.sh could not install it, the first run compiles it, which takes minutes)
     env: {GOFLAGS: -pgo=off, CGO_ENABLED: 0}
     cmds:
       - |
@@ -196,11 +196,11 @@ tasks:
         $lint run --new-from-rev={{.RELEASED}} ./...
 
   bench:hitratio:
-    desc: Replay the recorded traces at 5 to 50 % of their keys, and hold the adaptive policy to its promise (CACHESRV_TRACES names their folder)
+    desc: Replay the recorded traces with room for 5 to 50 % of their keys, and check the adaptive policy's hit ratio (CACHESRV_TRACES sets their directory)
     cmds: ["go test ./core/evict/sim -run '^$' -bench Table -benchtime 1x -timeout 60m"]
 
   bench:speed:
-    desc: Operations per second and per server-CPU-second beside redis-server and memcached
+    desc: Compare operations per second and per server CPU-second with redis-server and memcached
     deps: [build]
     cmds:
       - '{{.BIN}} bench --spawn redis,/usr/bin/redis-server --connections 50 --duration 5s --rounds 3'
@@ -209,7 +209,7 @@ tasks:
       - '{{.BIN}} bench --spawn memcached,/usr/bin/memcached --connections 50 --pipeline 16 --ratio 1:10 --duration 5s --rounds 3'
 
   bench:protocols:
-    desc: The meta and binary protocols beside memcached, and reads of a hundred keys over all three
+    desc: Compare the meta and binary protocols, and 100-key reads in all three protocols, with memcached
     deps: [build]
     cmds:
       - for: [meta, binary]
@@ -220,57 +220,57 @@ tasks:
         cmd: '{{.BIN}} bench --spawn /usr/bin/memcached,memcached --protocol {{.ITEM}} --multi 100 --ratio 0:1 --connections 50 --duration 3s --rounds 3'
 
   bench:types:
-    desc: Every workload on the Redis data types, beside redis-server
+    desc: Compare every workload on the Redis data types with redis-server
     deps: [build]
     cmds: ['{{.BIN}} bench --spawn /usr/bin/redis-server,redis --pipeline 16 --workload all --duration 1s --rounds 5']
 
   bench:types-memory:
-    desc: Memory that big and small collections of a million items add, beside redis-server
+    desc: Compare the memory of a million items in large and small collections with redis-server
     deps: [build]
     cmds: ['{{.BIN}} bench memory --spawn /usr/bin/redis-server,redis --shape all']
 
   bench:memory:
-    desc: Memory that a million keys add, and what is left of it after overwriting them
+    desc: Measure the memory of a million keys, fresh and after overwriting them
     deps: [build]
     cmds: ['{{.BIN}} bench memory --spawn redis,/usr/bin/redis-server']
 
   bench:expire:
-    desc: A million keys due in the same second
+    desc: Measure the expiry of a million keys in the same second
     deps: [build]
     cmds: ['{{.BIN}} bench expire --spawn redis,/usr/bin/redis-server']
 
   bench:maxmemory:
-    desc: A write flood at the memory limit
+    desc: Measure a write flood at the memory limit
     deps: [build]
     cmds: ['{{.BIN}} bench maxmemory --spawn redis,/usr/bin/redis-server']
 
   bench:hitratio-servers:
-    desc: Hit ratio beside memcached on traces that go over the network, with memory for 10 and 50 % of the data
+    desc: Compare the hit ratio with memcached on traces replayed over the network, with memory for 10 and 50 % of the data
     deps: [build]
     cmds: ['{{.BIN}} bench --spawn /usr/bin/memcached,memcached --workload hitratio']
 
   bench:churn:
-    desc: How much of a full cache holds live data when the values change their sizes
+    desc: Measure the memory efficiency of a full cache as value sizes change
     deps: [build]
     cmds: ['{{.BIN}} bench churn --spawn memcached,/usr/bin/memcached']
 
   bench:restart:
-    desc: Starting with a snapshot and with an append-only file of a million keys
+    desc: Measure startup from a snapshot and from an append-only file of a million keys
     deps: [build]
     cmds: ['{{.BIN}} bench restart --spawn /usr/bin/redis-server,redis --data strings,hashes']
 
   bench:saving:
-    desc: What a snapshot in the background costs, and what clients see of it
+    desc: Measure the cost of a background snapshot and its effect on client latency
     deps: [build]
     cmds: ['{{.BIN}} bench saving --spawn /usr/bin/redis-server,redis']
 
   bench:idle:
-    desc: What ten thousand idle connections cost
+    desc: Measure the cost of 10,000 idle connections
     deps: [build]
     cmds: ['{{.BIN}} bench idle --spawn redis,/usr/bin/redis-server']
 
   docs:
-    desc: Write the generated parts of docs anew
+    desc: Regenerate the generated pages in docs
     cmds:
       - go test ./config -run Reference -update
       - go test ./engine/redis -run Reference -update
