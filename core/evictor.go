@@ -306,7 +306,7 @@ func (s *Store) setOptions(f func(*evict.Options)) {
 	defer e.making.Unlock()
 	f(&e.options)
 	if err := e.set(s, e.name); err != nil {
-		panic("core: policy " + e.name + " cannot be made again: " + err.Error())
+		panic("core: policy " + e.name + " cannot be recreated: " + err.Error())
 	}
 }
 

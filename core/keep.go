@@ -41,7 +41,7 @@ const (
 )
 
 // ErrNotQuiet says that somebody is still at work in a store that should be kept.
-var ErrNotQuiet = errors.New("core: somebody still uses the store")
+var ErrNotQuiet = errors.New("core: the store is still in use")
 
 // memoryFile is what a store has of its file while it lives.
 type memoryFile struct {
@@ -73,7 +73,7 @@ func (s *Store) Keep(memo []byte) (err error) {
 			err = s.keep(memo)
 		}
 		if err != nil {
-			err = fmt.Errorf("core: the memory file is not kept: %w", err)
+			err = fmt.Errorf("core: cannot preserve the memory file: %w", err)
 		}
 		if quiet {
 			s.mem.Close()

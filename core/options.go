@@ -45,8 +45,8 @@ type Options struct {
 // The store's errors. Engines translate them to their protocol's words.
 var (
 	ErrNoMemory = errors.New("core: no memory left for the item")
-	ErrTooLarge = errors.New("core: item longer than the store can hold")
+	ErrTooLarge = errors.New("core: item exceeds the maximum size")
 	ErrNotFound = errors.New("core: no such item")
-	ErrExists   = errors.New("core: the item is there already")
+	ErrExists   = errors.New("core: the item already exists")
 	ErrFull     = errors.New("core: memory limit reached and nothing may be evicted")
 )

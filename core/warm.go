@@ -25,11 +25,11 @@ import (
 
 // The reasons why a memory file is not gone on with, besides those of its ledger and its arena.
 var (
-	ErrForeign  = errors.New("core: the file is not a memory file: remove it or name another")
-	ErrInUse    = errors.New("core: another process uses the memory file")
-	ErrNoMeta   = errors.New("the last process did not end cleanly")
-	ErrFormat   = errors.New("it was written by a version with another format")
-	ErrSettings = errors.New("it was written under other settings")
+	ErrForeign  = errors.New("core: the file is not a memory file: remove it or choose another path")
+	ErrInUse    = errors.New("core: the memory file is in use by another process")
+	ErrNoMeta   = errors.New("the previous process did not shut down cleanly")
+	ErrFormat   = errors.New("it was written by a version with a different format")
+	ErrSettings = errors.New("it was written with different settings")
 	ErrMixed    = errors.New("its two files do not belong together")
 )
 
@@ -75,7 +75,7 @@ func openWarm(o Options) (*Store, error) {
 			s.mem.Close()
 		}
 		m.close()
-		return nil, fmt.Errorf("core: %s cannot be removed, so a crash would go unnoticed: %w", m.name+metaSuffix, err)
+		return nil, fmt.Errorf("core: cannot remove %s, so a crash would not be detected: %w", m.name+metaSuffix, err)
 	}
 	if s == nil {
 		if s, err = m.fresh(o); err != nil {
@@ -138,7 +138,7 @@ func (m *memoryFile) fresh(o Options) (*Store, error) {
 	}
 	mem, err := arena.NewIn(m.f, o.reserve(0))
 	if err != nil {
-		return nil, fmt.Errorf("the store cannot be in %s: %w", m.name, err)
+		return nil, fmt.Errorf("cannot place the store in %s: %w", m.name, err)
 	}
 	s, err := assemble(o, mem)
 	if err != nil {

@@ -82,7 +82,7 @@ func (l *loop) welcome(from *listener, greet *greeting, fd int, peer netip.AddrP
 	}
 	c := srv.newConn(from, peer, fd, home, l.now)
 	if !l.fleet.table.set(fd, c) {
-		srv.log.Error("a socket's number is beyond what the server can hold", "fd", fd)
+		srv.log.Error("socket descriptor exceeds the server's limit", "fd", fd)
 		c.reason("too many open files")
 		c.flags.Or(flagKilled)
 	}
@@ -129,7 +129,7 @@ func (l *loop) outOfFiles(from *listener, err error) {
 	}
 	if last := f.complained; last == 0 || l.now-last > int64(time.Second) {
 		f.complained = max(l.now, 1)
-		f.srv.log.Warn("cannot accept, pausing", "error", err, "address", from.addr.String())
+		f.srv.log.Warn("cannot accept connections, pausing", "error", err, "address", from.addr.String())
 	}
 	l.acceptAt = l.now + int64(acceptPause)
 	for i, from := range l.listeners {

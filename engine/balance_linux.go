@@ -109,7 +109,7 @@ func (b *balancer) spread(open []*loop) bool {
 	if (cool == hot || b.loads[cool].busy > easyLoop) && len(open) < b.fleet.srv.opts.Threads {
 		fresh, err := b.fleet.grow()
 		if err != nil {
-			b.fleet.srv.log.Warn("cannot start another loop", "error", err)
+			b.fleet.srv.log.Warn("cannot start another network loop", "error", err)
 		} else if fresh != nil {
 			cool = fresh
 			b.loads[fresh] = &load{}
@@ -236,7 +236,7 @@ func (l *loop) moveAway(c *Conn) {
 	}
 	l.timers.remove(c)
 	if err := unix.EpollCtl(l.epfd, unix.EPOLL_CTL_DEL, c.fd, nil); err != nil {
-		l.fleet.srv.log.Error("cannot take a connection out of a loop", "client", c.ID, "error", err)
+		l.fleet.srv.log.Error("cannot detach a connection from its network loop", "client", c.ID, "error", err)
 	}
 	l.shed.Add(-1)
 	l.conns.Add(-1)

@@ -50,7 +50,7 @@ func (l *loop) equip() {
 		}
 		if l.batch.room = reserveBytes(eventsPerPoll*earlyApart, eventsPerPoll*earlyApart); l.batch.room == nil {
 			ring.Close()
-			f.refuseRings("there are no addresses for its buffers")
+			f.refuseRings("no address space for its buffers")
 			return
 		}
 		l.batch.ring = ring
@@ -59,7 +59,7 @@ func (l *loop) equip() {
 
 func (f *fleet) tryRings() {
 	if !mayTry("io_uring_setup") || !mayTry("io_uring_enter") {
-		f.refuseRings("a seccomp filter forbids it")
+		f.refuseRings("blocked by a seccomp filter")
 		return
 	}
 	f.rings.Store(ringsAllowed)
@@ -67,7 +67,7 @@ func (f *fleet) tryRings() {
 
 func (f *fleet) refuseRings(why string) {
 	if f.rings.Swap(ringsRefused) != ringsRefused {
-		f.srv.log.Info("every connection is read and answered with a system call of its own, since io_uring cannot be used", "why", why)
+		f.srv.log.Info("io_uring is unavailable, falling back to one system call per read and write", "why", why)
 	}
 }
 

@@ -138,7 +138,7 @@ func (b *Bulk) open() error {
 		return ErrGone
 	}
 	if b.fd = dupSocket(b.conn.fd); b.fd < 0 {
-		return errors.New("there is no descriptor left to send with")
+		return errors.New("no file descriptor available for sending")
 	}
 	return nil
 }

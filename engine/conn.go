@@ -227,7 +227,7 @@ func (c *Conn) Post(f func(w *Worker)) bool {
 	}
 	if c.posts() >= maxPosts {
 		if !c.has(flagKilled) {
-			c.kill("too many messages wait for the connection")
+			c.kill("too many messages queued for the connection")
 		}
 		return false
 	}

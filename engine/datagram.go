@@ -42,9 +42,9 @@ func (s *Server) ListenPacket(network, address string) error {
 	to, answers := s.engine.(Datagrams)
 	switch {
 	case !answers:
-		return fmt.Errorf("cannot listen on %s %s: the engine answers no datagrams", network, address)
+		return fmt.Errorf("cannot listen on %s %s: the engine does not support UDP", network, address)
 	case s.stopping || s.serving:
-		return errors.New("engine: UDP sockets are opened before the server runs")
+		return errors.New("engine: UDP sockets must be opened before the server starts")
 	}
 	at, err := net.ResolveUDPAddr(network, address)
 	if err != nil {

@@ -9,8 +9,8 @@ const lastReply = 10 * time.Second
 
 // Two reasons for which a connection is not closed: its session is called, or what it leaves pending counts from now on.
 const (
-	timeToWake  = "its session's own time"
-	tookNothing = "it took nothing of its replies"
+	timeToWake  = "session timer"
+	tookNothing = "the client is not reading its replies"
 )
 
 // deadline gives the next moment at which c is to be looked at and what it would be closed for, 0 if there is none. Owner only.
@@ -27,7 +27,7 @@ func (c *Conn) deadline() (when int64, why string) {
 			earlier(int64(c.Created.Sub(c.srv.began))+first, "not authenticated within the first-command deadline")
 		case len(c.in) > 0 && flags&flagsBlocked == 0:
 			// An upload goes on for as long as data arrives. A connection that has sent nothing waits in a pool: it stays.
-			earlier(c.active.Load()+first, "its first command stands still")
+			earlier(c.active.Load()+first, "timed out in the middle of the first command")
 		}
 	}
 	if idle := c.srv.idleTimeout.Load(); idle > 0 && flags&flagExempt == 0 {
@@ -39,7 +39,7 @@ func (c *Conn) deadline() (when int64, why string) {
 		}
 	}
 	if flags&flagClosing != 0 {
-		earlier(c.active.Load()+int64(lastReply), "did not take the last reply")
+		earlier(c.active.Load()+int64(lastReply), "did not read the last reply")
 	}
 	l := c.bounds()
 	if c.behind(l, c.pendings.Load()) {

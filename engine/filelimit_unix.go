@@ -16,7 +16,7 @@ const filesForOthers = 32
 func raiseFileLimit(clients int, log hclog.Logger) int {
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
-		log.Warn("cannot read the limit of open files", "error", err)
+		log.Warn("cannot read the open file limit", "error", err)
 		return clients
 	}
 	need := uint64(clients) + filesForOthers
@@ -37,7 +37,7 @@ func raiseFileLimit(clients int, log hclog.Logger) int {
 		want.Cur = limit.Cur
 	}
 	can := max(1, int(want.Cur)-filesForOthers)
-	log.Warn("fewer clients than configured: the system limits open files; raise it with ulimit -n",
+	log.Warn("client limit reduced to fit the open file limit; raise that with ulimit -n",
 		"maxclients", clients, "possible", can, "files", want.Cur)
 	return can
 }

@@ -49,7 +49,7 @@ func (c *Conn) ask() Reached {
 }
 
 // lostReplies is why a connection is closed whose replies would not be true.
-const lostReplies = "what it wrote could not be kept"
+const lostReplies = "its writes could not be committed"
 
 // opened takes note that c need not wait any more: what was left is to be fed.
 func (c *Conn) opened() {

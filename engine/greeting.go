@@ -34,7 +34,7 @@ func (s *Server) Encrypt(config TLSConfig, plain bool) {
 	})
 }
 
-const onlyTLS = "clients must speak TLS by now"
+const onlyTLS = "TLS is now required"
 
 func (s *Server) greeting(l *listener) *greeting {
 	if l.own.secure() {

@@ -120,7 +120,7 @@ func (h *handshakes) run(conn net.Conn, config TLSConfig) (*sealed.Session, erro
 	defer h.forget(conn)
 	current := config()
 	if current == nil {
-		return nil, errors.New("there is no certificate")
+		return nil, errors.New("no certificate is configured")
 	}
 	if err := conn.SetDeadline(time.Now().Add(h.srv.opts.Handshake)); err != nil {
 		return nil, err
@@ -138,7 +138,7 @@ func (h *handshakes) run(conn net.Conn, config TLSConfig) (*sealed.Session, erro
 func (h *handshakes) failed(peer net.Addr, err error) {
 	h.srv.tally.handshakesBad.Add(1)
 	if errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) || errors.Is(err, os.ErrClosed) {
-		h.srv.log.Debug("hung up before the TLS handshake was done", "remote", peer.String())
+		h.srv.log.Debug("client disconnected during the TLS handshake", "remote", peer.String())
 		return
 	}
 	if more, now := h.failures.now(h.srv.now()); now {
@@ -151,9 +151,9 @@ func inWords(err error) string {
 	var header tls.RecordHeaderError
 	switch {
 	case errors.As(err, &header) && header.Conn != nil:
-		return "the client does not speak TLS"
+		return "the client is not using TLS"
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return "the client took too long"
+		return "the client timed out"
 	}
 	return err.Error()
 }

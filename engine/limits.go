@@ -20,7 +20,7 @@ type Limits struct {
 const (
 	hardLimit   = "pending replies over the hard limit"
 	softTooLong = "pending replies over the soft limit for too long"
-	queryLimit  = "unfinished request over the limit"
+	queryLimit  = "incomplete request over the limit"
 )
 
 // Class says whose limits a connection has. A connection begins as Normal.
@@ -123,5 +123,5 @@ func (c *Conn) noteLimit(why string) {
 	} else {
 		c.srv.tally.outClosed.Add(1)
 	}
-	c.srv.log.Warn("closed for a limit", "client", c.ID, "remote", c.Remote().String(), "why", why)
+	c.srv.log.Warn("connection closed: limit exceeded", "client", c.ID, "remote", c.Remote().String(), "why", why)
 }

@@ -59,7 +59,7 @@ func (s *Server) ListenTLS(network, address string, mode fs.FileMode, config TLS
 	switch network {
 	case "tcp", "tcp4", "tcp6", "unix":
 	default:
-		return fmt.Errorf("cannot listen on %s %s: unknown kind of network", network, address)
+		return fmt.Errorf("cannot listen on %s %s: unknown network type", network, address)
 	}
 	l, err := s.backend.listen(network, address, listenOptions{s.opts.Backlog, s.opts.KeepAlive, mode})
 	if err != nil {
@@ -89,7 +89,7 @@ func (s *Server) Adopt(socket *os.File) error {
 	}
 	l, err := s.backend.adopt(socket)
 	if err != nil {
-		return fmt.Errorf("cannot listen on a socket that was handed over: %w", err)
+		return fmt.Errorf("cannot listen on a passed socket: %w", err)
 	}
 	s.accept(l, nil)
 	return nil
@@ -125,7 +125,7 @@ func (s *Server) Withdraw(f func(a Address) bool) {
 	})
 }
 
-const addressGone = "another server has taken the address over"
+const addressGone = "another server has taken over the address"
 
 // unlisten closes the listeners that f chooses. s.mu is held.
 func (s *Server) unlisten(f func(l *listener) bool) {
@@ -147,9 +147,9 @@ func (s *Server) unlisten(f func(l *listener) bool) {
 func explain(err error) error {
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
-		return fmt.Errorf("%w: another process listens there; stop it or choose another address", err)
+		return fmt.Errorf("%w: another process is listening there; stop it or choose another address", err)
 	case errors.Is(err, syscall.EACCES) || errors.Is(err, syscall.EPERM):
-		return fmt.Errorf("%w: ports below 1024 and foreign directories need more rights", err)
+		return fmt.Errorf("%w: ports below 1024 and other users' directories require more privileges", err)
 	case errors.Is(err, syscall.EADDRNOTAVAIL):
 		return fmt.Errorf("%w: this machine has no such address", err)
 	}

@@ -76,7 +76,7 @@ func (f *fleet) adopt(socket *os.File) (*listener, error) {
 	at := socketAddr(fd)
 	if listens, err := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_ACCEPTCONN); err != nil || listens == 0 || at == nil {
 		unix.Close(fd)
-		return nil, errors.New("it is no TCP socket that listens")
+		return nil, errors.New("not a listening TCP socket")
 	}
 	if err := unix.SetNonblock(fd, true); err != nil {
 		unix.Close(fd)

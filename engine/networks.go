@@ -19,7 +19,7 @@ func (s *Server) SetAllowed(list []netip.Prefix) {
 	})
 }
 
-const notAllowed = "allow-from does not name its network"
+const notAllowed = "its address is not in allow-from"
 
 // allows tells whether a peer is in one of the networks that may connect, and logs who is not. It runs for every connection: without networks it costs a load,
 // else about 3 ns for each.

@@ -198,7 +198,7 @@ func (b *streams) accept(l *listener) {
 		case errors.Is(err, net.ErrClosed):
 			return
 		default:
-			b.srv.log.Warn("cannot accept, pausing", "error", err, "address", l.addr.String())
+			b.srv.log.Warn("cannot accept connections, pausing", "error", err, "address", l.addr.String())
 			select {
 			case <-b.srv.done:
 				return

@@ -40,11 +40,11 @@ func (s *Server) open(c *Conn) (ok bool) {
 	defer func() {
 		if r := recover(); r != nil {
 			caught(s.log, "opening a session", r)
-			c.reason("a panic while its session was made")
+			c.reason("panic while creating the session")
 		}
 	}()
 	if c.session = s.engine.Open(c); c.session == nil {
-		c.reason("the engine gave no session")
+		c.reason("the engine returned no session")
 		return false
 	}
 	s.conns.Store(c.ID, c)

@@ -9,8 +9,8 @@ import (
 
 // Errors of AwaitRoom.
 var (
-	ErrGone    = errors.New("the client has gone")
-	ErrSlow    = errors.New("the client does not take what it is sent")
+	ErrGone    = errors.New("the client disconnected")
+	ErrSlow    = errors.New("the client is not reading its replies")
 	ErrStopped = errors.New("the server is stopping")
 )
 

@@ -79,7 +79,7 @@ func (f *fleet) shake(from *listener, greet *greeting, fd int, peer netip.AddrPo
 		closeSocket(fd)
 		srv.addBuffers(-cost)
 		srv.tally.closed.Add(1)
-		srv.log.Error("a socket's number is beyond what the server can hold", "fd", fd)
+		srv.log.Error("socket descriptor exceeds the server's limit", "fd", fd)
 		return
 	}
 	c.mu.Lock()

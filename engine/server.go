@@ -123,7 +123,7 @@ func (s *Server) Serve() error {
 	}
 	if s.serving {
 		s.mu.Unlock()
-		return errors.New("engine: the server is serving already")
+		return errors.New("engine: the server is already running")
 	}
 	s.serving = true
 	err := s.backend.start(s.listeners)

@@ -21,7 +21,7 @@ const postsPerVisit = 1000
 func (t *thread) event(l *loop, c *Conn, mask uint32) bool {
 	if mask&(unix.EPOLLRDHUP|unix.EPOLLHUP|unix.EPOLLERR) != 0 {
 		if c.has(flagSuspended) { // nobody would read the end, and what waits for this client must learn of it
-			return t.close(l, c, "hung up while suspended")
+			return t.close(l, c, "disconnected while suspended")
 		}
 		c.eof = true // more follows: read on until the end shows
 	}
@@ -76,7 +76,7 @@ func (t *thread) settle(l *loop, c *Conn) bool {
 		l.arm(c)
 		return true
 	case flags&flagSuspended != 0 && c.eof: // the end came with the request that suspended it
-		return t.close(l, c, "hung up while suspended")
+		return t.close(l, c, "disconnected while suspended")
 	case flags&(flagSuspended|flagAwait) == 0 && (c.unfed || c.more):
 		if !c.barred() || c.more && c.readsAhead() {
 			l.again(c)

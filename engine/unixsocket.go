@@ -25,7 +25,7 @@ type fileID struct{ info os.FileInfo }
 // the socket gets its mode there, 0 leaving it to the umask (0 with fs.ModeSocket is nobody's), and is then renamed, so nobody can connect before the mode holds.
 func makeSocketFile(path string, mode fs.FileMode, bind func(name string) error) (*fileID, error) {
 	if len(path) > maxSocketPath {
-		return nil, fmt.Errorf("the path has %d bytes, a unix socket's may have %d: choose a shorter one", len(path), maxSocketPath)
+		return nil, fmt.Errorf("the path has %d bytes, but the limit for a unix socket is %d: choose a shorter one", len(path), maxSocketPath)
 	}
 	if path == "" {
 		return nil, errors.New("the path is empty")
@@ -91,10 +91,10 @@ func checkStale(path string) error {
 	conn, err := net.DialTimeout("unix", path, time.Second)
 	if err == nil {
 		conn.Close()
-		return fmt.Errorf("%w: a server answers on the socket", syscall.EADDRINUSE)
+		return fmt.Errorf("%w: a server is listening on the socket", syscall.EADDRINUSE)
 	}
 	if !errors.Is(err, syscall.ECONNREFUSED) {
-		return fmt.Errorf("the socket exists and cannot be asked whether it is in use: %w", err)
+		return fmt.Errorf("the socket exists, and checking whether it is in use failed: %w", err)
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ func populate([]byte) {}
 func discardLocked(m []byte) { clear(m) }
 
 // HugePages is for Linux.
-func (a *Arena) HugePages() error { return errors.New("not offered on this system") }
+func (a *Arena) HugePages() error { return errors.New("not supported on this system") }
 
 // Filling is for Linux too.
 func (a *Arena) Filling(bool) {}

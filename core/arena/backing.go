@@ -93,7 +93,7 @@ func (a *Arena) Mark() []byte { return a.mapping[markBytes:pageSize] }
 func (h *pageHeap) begin() error {
 	if b := h.a.file; b.pages == 0 {
 		if err := b.promise(0, growPages); err != nil {
-			return fmt.Errorf("the file cannot grow: %w", err)
+			return fmt.Errorf("cannot grow the file: %w", err)
 		}
 		h.a.fileHas(growPages)
 	}

@@ -95,7 +95,7 @@ func (a *Arena) debugFree(r Ref, n int) {
 	defer a.debug.mu.Unlock()
 	old, ok := a.debug.live[r]
 	if !ok {
-		panic(fmt.Sprintf("arena: free of %#x, which is no live block", r))
+		panic(fmt.Sprintf("arena: free of %#x, which is not a live block", r))
 	}
 	if old != n {
 		panic(fmt.Sprintf("arena: free of block %#x with %d bytes, it has %d", r, n, old))

@@ -14,9 +14,9 @@ import (
 
 // The reasons why an arena cannot go on with a file.
 var (
-	ErrSize   = errors.New("the memory file has another length than it had")
-	ErrLayout = errors.New("it was written by a build with another layout of memory")
-	ErrPages  = errors.New("the memory file is damaged: pages have another checksum than they had")
+	ErrSize   = errors.New("the size of the memory file has changed")
+	ErrLayout = errors.New("it was written by a build with a different memory layout")
+	ErrPages  = errors.New("the memory file is damaged: page checksum mismatch")
 )
 
 // Each calls f with the numbers below n, on several processors if it can, and returns when all are done.
@@ -128,12 +128,12 @@ func (a *Arena) Load(r *ledger.Reader, each Each) error {
 		kind := r.Uint(keptKinds - 1)
 		pages := uint32(r.Uint(min(top-h.top, math.MaxUint32)))
 		if r.Err() != nil || pages == 0 {
-			return a.words(r, "a span of no page")
+			return a.words(r, "span with zero pages")
 		}
 		if kind == keptRun {
 			run = h.loadRun(r, run, pages)
 			if run == 0 {
-				return a.words(r, "a run of pages that cannot be")
+				return a.words(r, "invalid page run")
 			}
 			continue
 		}
@@ -152,12 +152,12 @@ func (a *Arena) Load(r *ledger.Reader, each Each) error {
 		all = append(all, id)
 		if kind == keptLarge {
 			if pages <= classMax>>pageBits {
-				return a.words(r, "a span that cannot be")
+				return a.words(r, "invalid span")
 			}
 			sp.class, sp.state = classLarge, spanLarge
 			a.countLarge(sp, 1)
 		} else if !a.loadSmall(r, id, sp) {
-			return a.words(r, "a span that cannot be")
+			return a.words(r, "invalid span")
 		}
 		for p := sp.first; p < sp.first+uint64(pages); p++ {
 			*h.slot(p) = id

@@ -17,7 +17,7 @@ func (d *Deque) Verify() error {
 	for r, prev := d.head, arena.Ref(0); r != 0; r = d.node(r).next() {
 		n := d.node(r)
 		if n.prev() != prev {
-			return fmt.Errorf("deque: node %d does not know the one before", have.nodes)
+			return fmt.Errorf("deque: node %d has a wrong link to the previous node", have.nodes)
 		}
 		if err := d.verifyNode(r, n); err != nil {
 			return fmt.Errorf("deque: node %d of %d: %w", have.nodes, d.nodes, err)
@@ -32,7 +32,7 @@ func (d *Deque) Verify() error {
 	case have.nodes != d.nodes || have.len != d.len || have.bytes != d.bytes || have.tail != d.tail || (d.head == 0) != (d.tail == 0):
 		return fmt.Errorf("deque: the root says %+v, the nodes %+v", *d, have)
 	case !marked:
-		return fmt.Errorf("deque: the mark is at no node")
+		return fmt.Errorf("deque: the mark does not point to a node")
 	case d.touched != [4]arena.Ref{}:
 		return fmt.Errorf("deque: a change is not finished")
 	}

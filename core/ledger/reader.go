@@ -13,9 +13,9 @@ import (
 
 // The reasons why a ledger cannot be read.
 var (
-	ErrCut     = errors.New("it is cut, or was never finished")
-	ErrDamaged = errors.New("it is damaged: its checksum does not fit")
-	ErrWords   = errors.New("it holds other words than it should")
+	ErrCut     = errors.New("the file is truncated or incomplete")
+	ErrDamaged = errors.New("the file is damaged: checksum mismatch")
+	ErrWords   = errors.New("the file has unexpected content")
 )
 
 // Reader reads a ledger. The first error sticks: words after it are zero, and Err tells it.
@@ -78,7 +78,7 @@ func (r *Reader) Uint(max uint64) uint64 {
 		r.Fail(ErrWords)
 		return 0
 	case n > max:
-		r.Fail(fmt.Errorf("%w: %d where at most %d can be", ErrWords, n, max))
+		r.Fail(fmt.Errorf("%w: got %d, the maximum is %d", ErrWords, n, max))
 		return 0
 	}
 	return n
@@ -111,7 +111,7 @@ func (r *Reader) Bytes(max int) []byte {
 // Section reads a name that must be the next word.
 func (r *Reader) Section(name string) {
 	if got := r.Bytes(64); r.err == nil && string(got) != name {
-		r.Fail(fmt.Errorf("%w: %q where %q should be", ErrWords, got, name))
+		r.Fail(fmt.Errorf("%w: got %q, expected %q", ErrWords, got, name))
 	}
 }
 
@@ -127,6 +127,6 @@ func (r *Reader) More() bool {
 // Done tells that nothing is left.
 func (r *Reader) Done() {
 	if _, err := r.in.ReadByte(); r.err == nil && err != io.EOF {
-		r.Fail(fmt.Errorf("%w: more of them than there should be", ErrWords))
+		r.Fail(fmt.Errorf("%w: trailing data", ErrWords))
 	}
 }

@@ -20,7 +20,7 @@ type NodeCheck struct {
 }
 
 // Miscounted is what is wrong with a node whose entries are good; Counted puts that right.
-const Miscounted = "a stream node that miscounts its entries"
+const Miscounted = "stream node with a wrong entry count"
 
 // CheckNode goes once through a node whose listpack is valid and says what is wrong, "" if nothing is. after is the last id before the node.
 func CheckNode(lp pack.Listpack, id, after ID) (n NodeCheck, wrong string) {
@@ -30,16 +30,16 @@ func CheckNode(lp pack.Listpack, id, after ID) (n NodeCheck, wrong string) {
 
 func (n *NodeCheck) run(id ID) string {
 	if !n.Last.Less(id) {
-		return "stream nodes that are not in order"
+		return "stream nodes out of order"
 	}
 	n.at = n.lp.First()
 	live, deleted, fields := n.num(), n.num(), n.num()
 	if n.bad || fields < 0 {
-		return "a stream node that does not count its entries"
+		return "stream node without an entry count"
 	}
 	n.skip(fields)
 	if n.num() != 0 || n.bad {
-		return "a stream node whose fields do not end"
+		return "stream node with an unterminated field list"
 	}
 	for n.at < n.lp.End() {
 		if wrong := n.entry(id, fields); wrong != "" {
@@ -48,7 +48,7 @@ func (n *NodeCheck) run(id ID) string {
 	}
 	switch {
 	case n.Live < 1:
-		return "a stream node that does not count its entries"
+		return "stream node without an entry count"
 	case int64(n.Live) != live || n.Deleted != deleted:
 		return Miscounted
 	}
@@ -58,12 +58,12 @@ func (n *NodeCheck) run(id ID) string {
 func (n *NodeCheck) entry(node ID, fields int64) string {
 	flags, ms, seq := n.num(), n.num(), n.num()
 	if n.bad || flags&^(flagDeleted|flagSame) != 0 {
-		return "a stream entry without flags and id"
+		return "stream entry without flags and ID"
 	}
 	// Ids have 64 bits without a sign: a great difference looks negative and wraps around to the right one.
 	id := ID{node.Ms + uint64(ms), node.Seq + uint64(seq)}
 	if id.Less(node) || !n.Last.Less(id) {
-		return "stream entries that are not in order"
+		return "stream entries out of order"
 	}
 	if n.Last = id; flags&flagDeleted != 0 {
 		n.Deleted++
@@ -74,13 +74,13 @@ func (n *NodeCheck) entry(node ID, fields int64) string {
 	if flags&flagSame == 0 {
 		own := n.num()
 		if own < 0 || own > int64(len(n.lp)) {
-			return "a stream entry that does not count its fields"
+			return "stream entry with an invalid field count"
 		}
 		fields, elements = 2*own, 2*own+4
 	}
 	n.skip(fields)
 	if n.num() != elements || n.bad {
-		return "a stream entry that does not count its elements"
+		return "stream entry with an invalid element count"
 	}
 	return ""
 }

@@ -14,8 +14,8 @@ type Lack struct {
 }
 
 const (
-	noDirSync = "Directories cannot be synced on this file system: after a loss of power, files that were made, renamed or removed last may be as they were before."
-	noLocks   = "Files cannot be locked on this file system: nothing keeps a second server out of this directory."
+	noDirSync = "This file system cannot sync directories: recent file creations, renames and removals may be lost after a power failure."
+	noLocks   = "This file system does not support file locks: a second server cannot be prevented from using this directory."
 )
 
 // lacks is who is told, and what has been told.

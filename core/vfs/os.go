@@ -10,7 +10,7 @@ import (
 )
 
 // ErrLocked says that another process holds a lock.
-var ErrLocked = errors.New("vfs: another process has it")
+var ErrLocked = errors.New("vfs: locked by another process")
 
 // OS is the file system of the machine.
 var OS FS = system{}

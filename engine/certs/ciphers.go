@@ -32,7 +32,7 @@ func protocols(list string) (low, high uint16, err error) {
 		if low == 0 {
 			low = version
 		} else if high != version-1 {
-			return 0, 0, fmt.Errorf("%q leaves out a version in the middle, which TLS cannot", list)
+			return 0, 0, fmt.Errorf("%q skips a version: TLS versions must be a contiguous range", list)
 		}
 		high = version
 	}
@@ -89,11 +89,11 @@ func ciphers(list string) ([]uint16, error) {
 		case slices.Contains(everything, name):
 			chosen = append(chosen, good...)
 		default:
-			return nil, fmt.Errorf("the cipher %q is not offered by this server; it has %s", word, strings.Join(names(good), ":"))
+			return nil, fmt.Errorf("unsupported cipher %q; supported: %s", word, strings.Join(names(good), ":"))
 		}
 	}
 	if len(chosen) == 0 {
-		return nil, fmt.Errorf("%q leaves no cipher", list)
+		return nil, fmt.Errorf("%q selects no cipher", list)
 	}
 	return chosen, nil
 }
@@ -111,12 +111,12 @@ func suites(list string) (note string, err error) {
 	for _, word := range words {
 		name := strings.ToUpper(word)
 		if !slices.Contains(all, name) {
-			return "", fmt.Errorf("the cipher suite %q is not offered by this server; it has %s", word, strings.Join(all, ":"))
+			return "", fmt.Errorf("unsupported cipher suite %q; supported: %s", word, strings.Join(all, ":"))
 		}
 		named[name] = true
 	}
 	if len(named) > 0 && len(named) < len(all) {
-		note = "the suites of TLS 1.3 cannot be chosen: " + strings.Join(all, ", ") + " are offered, whatever the list says"
+		note = "TLS 1.3 cipher suites are not configurable: " + strings.Join(all, ", ") + " are always enabled"
 	}
 	return note, nil
 }

@@ -44,7 +44,7 @@ func (f Files) Client() (*tls.Config, error) {
 // Verify tells whether a server's certificate is signed by one of some authorities; nil: those of the system.
 func Verify(s tls.ConnectionState, roots *x509.CertPool) error {
 	if len(s.PeerCertificates) == 0 {
-		return errors.New("the server shows no certificate")
+		return errors.New("the server presented no certificate")
 	}
 	o := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool()}
 	for _, c := range s.PeerCertificates[1:] {

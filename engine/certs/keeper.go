@@ -97,7 +97,7 @@ func (k *Keeper) refresh(always bool) error {
 	k.seen = seen // a bad file is tried once, and again when it has changed
 	config, notes, err := k.files.Load()
 	if err != nil {
-		k.log.Error("TLS certificates not reloaded, the old ones stay in use", "error", err)
+		k.log.Error("cannot reload TLS certificates, the previous ones remain in use", "error", err)
 		return err
 	}
 	k.put(k.files, config, seen, notes)

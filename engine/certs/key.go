@@ -20,8 +20,8 @@ import (
 )
 
 var (
-	errNoPassword  = errors.New("the key is encrypted, and no password is given")
-	errBadPassword = errors.New("the password does not open the key")
+	errNoPassword  = errors.New("the key is encrypted, but no password is set")
+	errBadPassword = errors.New("the password does not decrypt the key")
 )
 
 // openKey gives text with the key in the clear.
@@ -29,7 +29,7 @@ func openKey(text []byte, password string) ([]byte, error) {
 	block := find(text, isKey)
 	switch {
 	case block == nil:
-		return nil, errors.New("no private key in it (PEM is expected)")
+		return nil, errors.New("no private key found (expected PEM)")
 	case block.Type == "ENCRYPTED PRIVATE KEY":
 		return openPKCS8(block.Bytes, password)
 	case x509.IsEncryptedPEMBlock(block): //nolint:staticcheck // a weak form, and what openssl wrote for decades
@@ -77,13 +77,13 @@ func openPKCS8(der []byte, password string) ([]byte, error) {
 		return nil, err
 	}
 	if !key.Algorithm.Algorithm.Equal(asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 5, 13}) {
-		return nil, fmt.Errorf("the key is encrypted by a method that is not known here (%v); openssl pkcs8 -topk8 -v2 aes256 writes one that is", key.Algorithm.Algorithm)
+		return nil, fmt.Errorf("unsupported key encryption method (%v); convert the key with openssl pkcs8 -topk8 -v2 aes256", key.Algorithm.Algorithm)
 	}
 	if err := parse(key.Algorithm.Parameters.FullBytes, &params); err != nil {
 		return nil, err
 	}
 	if !params.KDF.Algorithm.Equal(asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 5, 12}) {
-		return nil, fmt.Errorf("the key's password is derived by a method that is not known here (%v)", params.KDF.Algorithm)
+		return nil, fmt.Errorf("unsupported key derivation method (%v)", params.KDF.Algorithm)
 	}
 	if err := parse(params.KDF.Parameters.FullBytes, &kdf); err != nil {
 		return nil, err
@@ -100,7 +100,7 @@ func openPKCS8(der []byte, password string) ([]byte, error) {
 		return nil, err
 	}
 	if kdf.Iterations < 1 || kdf.Iterations > iterationsMax {
-		return nil, fmt.Errorf("%d rounds of deriving the key are not accepted", kdf.Iterations)
+		return nil, fmt.Errorf("unsupported key derivation iteration count %d", kdf.Iterations)
 	}
 	derived, err := pbkdf2.Key(digest, password, kdf.Salt, kdf.Iterations, size)
 	if err != nil {
@@ -144,7 +144,7 @@ func blockCipher(id asn1.ObjectIdentifier) (size int, make func([]byte) (cipher.
 	case "1.2.840.113549.3.7":
 		return 24, des.NewTripleDESCipher, nil
 	}
-	return 0, nil, fmt.Errorf("the key is encrypted by a cipher that is not known here (%v)", id)
+	return 0, nil, fmt.Errorf("unsupported key encryption cipher (%v)", id)
 }
 
 func prf(id asn1.ObjectIdentifier) (func() hash.Hash, error) {
@@ -158,5 +158,5 @@ func prf(id asn1.ObjectIdentifier) (func() hash.Hash, error) {
 	case "1.2.840.113549.2.11":
 		return sha512.New, nil
 	}
-	return nil, fmt.Errorf("the key's password is derived by a function that is not known here (%v)", id)
+	return nil, fmt.Errorf("unsupported key derivation hash function (%v)", id)
 }

@@ -106,7 +106,7 @@ func (f Files) clients(config *tls.Config) error {
 	case f.Clients == NoCertificate:
 		return nil
 	case f.CA == "" && f.CADir == "":
-		return errors.New("clients are asked for certificates, and no file or directory of their authorities is given")
+		return errors.New("client certificates are requested, but no CA certificate file or directory is set")
 	case f.Clients == Certificate:
 		config.ClientAuth = tls.RequireAndVerifyClientCert
 	default:
@@ -127,7 +127,7 @@ func read(path string) ([]byte, error) {
 	case !info.Mode().IsRegular():
 		return nil, &FileError{path, errors.New("not a file")}
 	case info.Size() > sizeMax:
-		return nil, &FileError{path, fmt.Errorf("%d bytes are too many for certificates", info.Size())}
+		return nil, &FileError{path, fmt.Errorf("%d bytes is too large for a certificate file", info.Size())}
 	}
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -160,7 +160,7 @@ func cause(err error) error {
 // pair reads certificate and key and sees that they belong together.
 func (f Files) pair() (none tls.Certificate, err error) {
 	if f.Cert == "" {
-		return none, errors.New("no certificate file is given")
+		return none, errors.New("no certificate file is set")
 	}
 	keyPath := f.Key
 	if keyPath == "" {
@@ -171,7 +171,7 @@ func (f Files) pair() (none tls.Certificate, err error) {
 		return none, err
 	}
 	if block := find(cert, func(kind string) bool { return kind == "CERTIFICATE" }); block == nil {
-		return none, &FileError{f.Cert, errors.New("no certificate in it (PEM is expected)")}
+		return none, &FileError{f.Cert, errors.New("no certificate found (expected PEM)")}
 	}
 	key, err := read(keyPath)
 	if err != nil {
@@ -210,7 +210,7 @@ func addAuthorities(pool *x509.CertPool, path string) error {
 		found++
 	}
 	if found == 0 {
-		return &FileError{path, errors.New("no certificate in it (PEM is expected)")}
+		return &FileError{path, errors.New("no certificate found (expected PEM)")}
 	}
 	return nil
 }
@@ -232,7 +232,7 @@ func addDirectory(pool *x509.CertPool, dir string) error {
 		}
 	}
 	if found == 0 {
-		return &FileError{dir, errors.New("no file in it holds a certificate")}
+		return &FileError{dir, errors.New("no file in the directory contains a certificate")}
 	}
 	return nil
 }

@@ -25,8 +25,8 @@ func (k Kind) lags() bool { return k == Replica || k == Observer }
 
 // Errors of readers.
 var (
-	ErrBehind = errors.New("the change log does not reach back that far")
-	ErrAhead  = errors.New("the change log is not that far yet")
+	ErrBehind = errors.New("the offset is no longer in the change log")
+	ErrAhead  = errors.New("the offset is past the end of the change log")
 )
 
 // Reader follows a log. One goroutine at a time calls Next, Seek and Close; how far it has come anybody may ask.

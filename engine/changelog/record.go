@@ -69,7 +69,7 @@ func roomFor(words [][]byte) int {
 	return n
 }
 
-var errNoCommand = errors.New("this is no command of a change log")
+var errNoCommand = errors.New("invalid change log record")
 
 // CutCommand takes the command at the start of in, whose words alias that; they are appended to words. used is 0 if more has to come.
 func CutCommand(in []byte, words [][]byte) (list [][]byte, used int, err error) {

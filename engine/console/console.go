@@ -72,7 +72,7 @@ func New(of Subject, log hclog.Logger) *Console {
 	routes.HandleFunc("GET "+Base+"/login", func(w http.ResponseWriter, r *http.Request) { c.askLogin(w, r, "") })
 	routes.HandleFunc("POST "+Base+"/login", c.logIn)
 	routes.HandleFunc("POST "+Base+"/logout", c.logOut)
-	routes.HandleFunc(Base+"/", c.visited(func(*visit) (shown, error) { return shown{}, problem{http.StatusNotFound, "There is no such page."} }))
+	routes.HandleFunc(Base+"/", c.visited(func(*visit) (shown, error) { return shown{}, problem{http.StatusNotFound, "Page not found."} }))
 	c.handler = page.Guard(routes)
 	engine.Go("console", log, c.history.keep)
 	return c
@@ -124,9 +124,9 @@ func (c *Console) visited(run func(*visit) (shown, error)) http.HandlerFunc {
 			c.logins.End(w, r)
 			c.askLogin(w, r, "")
 		case errors.As(err, &p):
-			v.show("problem", page.View{Title: "Not done", Problem: p.text, Status: p.status})
+			v.show("problem", page.View{Title: "Request failed", Problem: p.text, Status: p.status})
 		default:
-			v.show("problem", page.View{Title: "Not done", Problem: sentence(err), Status: http.StatusBadGateway})
+			v.show("problem", page.View{Title: "Request failed", Problem: sentence(err), Status: http.StatusBadGateway})
 		}
 	}
 }

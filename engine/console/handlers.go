@@ -132,7 +132,7 @@ func database(q url.Values) (int, error) {
 	}
 	n, err := strconv.Atoi(q.Get("db"))
 	if err != nil || n < 0 {
-		return 0, problem{http.StatusBadRequest, "A database is a number from 0 on."}
+		return 0, problem{http.StatusBadRequest, "The database must be a non-negative integer."}
 	}
 	return n, nil
 }
@@ -168,14 +168,14 @@ func (v *visit) changeKey(at speaker) (shown, error) {
 		if err := at.remove(db, q.Get("key")); err != nil {
 			return shown{}, err
 		}
-		v.done = "The key is removed."
+		v.done = "Key deleted."
 		return v.key(at)
 	}
 	after := time.Duration(0)
 	if text := strings.TrimSpace(v.r.PostFormValue("seconds")); text != "" {
 		n, err := strconv.ParseInt(text, 10, 64)
 		if err != nil || n < 1 || n > 1e9 {
-			return shown{}, problem{http.StatusBadRequest, "Seconds are a number from 1 to 1,000,000,000, or nothing for never."}
+			return shown{}, problem{http.StatusBadRequest, "The TTL must be from 1 to 1,000,000,000 seconds, or empty for no expiry."}
 		}
 		after = time.Duration(n) * time.Second
 	}
@@ -224,7 +224,7 @@ func (v *visit) endClient(at speaker) (shown, error) {
 	if err := at.endClient(v.r.PostFormValue("id")); err != nil {
 		return shown{}, err
 	}
-	v.done = "The connection is closed."
+	v.done = "Connection closed."
 	return v.clients(at)
 }
 
@@ -236,9 +236,9 @@ type commandLog struct {
 }
 
 var commandLogs = []commandLog{
-	{"slow", "Slow commands", "No command has been slow.", "slowlog-log-slower-than"},
-	{"large-request", "Large requests", "No request has been large.", "commandlog-request-larger-than"},
-	{"large-reply", "Large replies", "No reply has been large.", "commandlog-reply-larger-than"},
+	{"slow", "Slow commands", "No slow commands logged.", "slowlog-log-slower-than"},
+	{"large-request", "Large requests", "No large requests logged.", "commandlog-request-larger-than"},
+	{"large-reply", "Large replies", "No large replies logged.", "commandlog-reply-larger-than"},
 }
 
 type notedPage struct {
@@ -323,7 +323,7 @@ func settingOf(at speaker, name string) (shown, error) {
 			return shows("setting", "Setting", rowOf(pair[0], pair[1])).under("Settings"), nil
 		}
 	}
-	return shown{}, problem{http.StatusNotFound, "There is no setting of this name."}
+	return shown{}, problem{http.StatusNotFound, "Unknown setting."}
 }
 
 func (v *visit) changeSetting(at speaker) (shown, error) {
@@ -331,7 +331,7 @@ func (v *visit) changeSetting(at speaker) (shown, error) {
 	if err := at.set(name, v.r.PostFormValue("value")); err != nil {
 		return shown{}, problem{http.StatusBadRequest, sentence(err)}
 	}
-	v.done = "The setting is in force. CONFIG REWRITE on the command line keeps it for the next start."
+	v.done = "Setting applied. To keep it after a restart, run CONFIG REWRITE on the command line."
 	return settingOf(at, name)
 }
 

@@ -13,7 +13,7 @@ import (
 type account struct{ name, password string }
 
 // errLogin: the server wants a name and a password, or others than these.
-var errLogin = errors.New("the server wants a name and a password")
+var errLogin = errors.New("the server requires a user name and password")
 
 // who gives the user of a request. Nobody needs to log in who sits at this machine, as long as the server itself asks him for no password.
 func (c *Console) who(r *http.Request) (by account, in bool) {
@@ -33,9 +33,9 @@ type loginPage struct {
 func (c *Console) askLogin(w http.ResponseWriter, r *http.Request, problem string) {
 	data := loginPage{Name: r.PostFormValue("name")}
 	if !c.of.HasPassword() {
-		data.Help = "The default user has no password, so from other machines the console takes only users that have one."
+		data.Help = "The default user has no password. To log in from another machine, use a user that has one."
 		if c.of.Engine == "memcached" {
-			data.None, data.Help = true, "This server has no users. Until it is started with auth-file or enable-sasl, the console answers only on its own machine, at http://localhost."
+			data.None, data.Help = true, "This server has no users, so the console is available only locally, at http://localhost. For remote access, start the server with auth-file or enable-sasl."
 		}
 	}
 	status := http.StatusUnauthorized
@@ -51,7 +51,7 @@ func (c *Console) logIn(w http.ResponseWriter, r *http.Request) {
 		by.name = "default"
 	}
 	if by.name == "" || by.password == "" || by.name == "default" && c.of.Engine == "redis" && !c.of.HasPassword() {
-		c.askLogin(w, r, "This takes a user who has a password, and the password.")
+		c.askLogin(w, r, "Enter the name and password of a user that has a password.")
 		return
 	}
 	s, err := c.connect(r, by)
@@ -66,7 +66,7 @@ func (c *Console) logIn(w http.ResponseWriter, r *http.Request) {
 		c.askLogin(w, r, page.TooManyLogins)
 		return
 	case errors.Is(err, errLogin):
-		c.askLogin(w, r, "The server does not know this name with this password.")
+		c.askLogin(w, r, "Wrong user name or password.")
 		return
 	case err != nil:
 		c.askLogin(w, r, sentence(err))

@@ -65,7 +65,7 @@ func (s *memcachedServer) ask(request string) (string, error) {
 // login shows the token of the text protocol.
 func (s *memcachedServer) login(by account) error {
 	if strings.ContainsAny(by.name+by.password, " \r\n\x00") {
-		return errors.New("names and passwords with blanks cannot log in here")
+		return errors.New("user names and passwords that contain spaces cannot be used in the console")
 	}
 	token := by.name + " " + by.password
 	_, err := s.ask(fmt.Sprintf("set login 0 0 %d\r\n%s", len(token), token))
@@ -139,7 +139,7 @@ func (s *memcachedServer) read(_ int, key string) (item, error) {
 	it.Exists = true
 	words := strings.Fields(head)
 	if len(words) < 2 || words[0] != "VA" {
-		return it, errors.New("the server's reply cannot be read")
+		return it, errors.New("cannot parse the server's reply")
 	}
 	size, err := strconv.Atoi(words[1])
 	if err != nil {
@@ -158,7 +158,7 @@ func (s *memcachedServer) read(_ int, key string) (item, error) {
 	if is['h'] == "1" {
 		read = "yes"
 	}
-	it.Facts = [][2]string{{"Length", page.Count(float64(size)) + " bytes"}, {"Expires in", expires}, {"Flags", is['f']}, {"Read since stored", read}, {"Last read", page.Span(time.Duration(last)*time.Second) + " ago"}}
+	it.Facts = [][2]string{{"Length", page.Count(float64(size)) + " bytes"}, {"Expires in", expires}, {"Flags", is['f']}, {"Fetched", read}, {"Last read", page.Span(time.Duration(last)*time.Second) + " ago"}}
 	value := make([]byte, min(size, bytesShown))
 	if _, err := io.ReadFull(s.in, value); err != nil {
 		return it, plain(err)
@@ -187,7 +187,7 @@ func (s *memcachedServer) expire(_ int, key string, after time.Duration) error {
 }
 
 func (s *memcachedServer) clients() (table, error) {
-	t := table{Columns: []string{"Address", "Listens at", "State", "#Last command"}}
+	t := table{Columns: []string{"Address", "Listener", "State", "#Last command"}}
 	list, err := s.stats("conns")
 	for _, pair := range list {
 		id, name, _ := strings.Cut(pair[0], ":")
@@ -249,7 +249,7 @@ func (s *memcachedServer) run(text string) string {
 	case len(all) == maxReply:
 		return errTooLong.Error()
 	case shown == "":
-		return "(no reply: what was sent is not complete. The value of a storage command follows in the next line, as long as the command says)"
+		return "(no reply: the command is incomplete. A storage command needs its value on the next line, with the declared length)"
 	}
 	return shown
 }

@@ -109,10 +109,10 @@ var pictures = map[string][]picture{
 		{"Latency", inMicros, 10, []figure{{"mean", func(i interval) float64 {
 			return 1e6 * i.grown("commands_duration_seconds_total") / i.grown("commands_total")
 		}}, {"p99", func(i interval) float64 { return i.most("commands_latencies_usec", 0.99) }}}},
-		{"Removed", aSecond, 1, []figure{{"evicted", rate("evicted_keys_total")}, {"expired", rate("expired_keys_total")}}},
+		{"Evictions and expirations", aSecond, 1, []figure{{"evicted", rate("evicted_keys_total")}, {"expired", rate("expired_keys_total")}}},
 		{"Clients", inCounts, 5, []figure{{"connected", level("connected_clients")}, {"blocked", level("blocked_clients")}}},
 		{"Network", page.Unit{Write: func(n float64) string { return page.Bytes(n) + "/s" }, Step: 1024}, 1024, []figure{{"out", rate("net_output_bytes_total")}, {"in", rate("net_input_bytes_total")}}},
-		{"Processor", inShares, 0.1, []figure{{"", func(i interval) float64 { return i.rate("cpu_user_seconds_total") + i.rate("cpu_sys_seconds_total") }}}},
+		{"CPU", inShares, 0.1, []figure{{"", func(i interval) float64 { return i.rate("cpu_user_seconds_total") + i.rate("cpu_sys_seconds_total") }}}},
 	},
 	"memcached": {
 		{"Memory", inBytes, 0, []figure{{"used", level("current_bytes")}, {"limit", limit("limit_bytes")}}},
@@ -120,10 +120,10 @@ var pictures = map[string][]picture{
 			return share(i.grown("commands_total", "command", "get", "status", "hit"), i.grown("commands_total", "command", "get", "status", "miss"))
 		}}}},
 		{"Commands", aSecond, 10, []figure{{"get", rate("commands_total", "command", "get")}, {"set", rate("commands_total", "command", "set")}}},
-		{"Removed", aSecond, 1, []figure{{"evicted", rate("items_evicted_total")}, {"expired", rate("items_reclaimed_total")}}},
+		{"Evictions and expirations", aSecond, 1, []figure{{"evicted", rate("items_evicted_total")}, {"expired", rate("items_reclaimed_total")}}},
 		{"Clients", inCounts, 5, []figure{{"connected", level("current_connections")}}},
 		{"Network", page.Unit{Write: func(n float64) string { return page.Bytes(n) + "/s" }, Step: 1024}, 1024, []figure{{"out", rate("written_bytes_total")}, {"in", rate("read_bytes_total")}}},
-		{"Processor", inShares, 0.1, []figure{{"", func(i interval) float64 {
+		{"CPU", inShares, 0.1, []figure{{"", func(i interval) float64 {
 			return i.rate("process_user_cpu_seconds_total") + i.rate("process_system_cpu_seconds_total")
 		}}}},
 	},
@@ -161,7 +161,7 @@ func outcome(r reading, name, good string) string {
 
 var facts = map[string][]fact{
 	"redis": {
-		{"Running for", seconds("uptime_in_seconds")},
+		{"Uptime", seconds("uptime_in_seconds")},
 		{"Role", func(r reading) string {
 			if r.label("instance_info", "role") == "slave" {
 				return "replica"
@@ -170,10 +170,10 @@ var facts = map[string][]fact{
 		}},
 		{"Replicas", count("connected_slaves")},
 		{"Keys", func(r reading) string { return orNone(page.Count, max(0, zeroed(r.sum("db_keys")))) }},
-		{"When full", func(r reading) string { return r.label("instance_info", "maxmemory_policy") }},
+		{"Eviction policy", func(r reading) string { return r.label("instance_info", "maxmemory_policy") }},
 		{"Last snapshot", func(r reading) string {
 			if r.sum("rdb_saves_total") == 0 && r.sum("rdb_last_bgsave_status") != 0 {
-				return "none since the start"
+				return "none since startup"
 			}
 			return outcome(r, "rdb_last_bgsave_status", page.Span(r.at.Sub(time.Unix(int64(r.sum("rdb_last_save_timestamp_seconds")), 0)))+" ago")
 		}},
@@ -187,11 +187,11 @@ var facts = map[string][]fact{
 		{"Version", func(r reading) string { return r.label("instance_info", "redis_version") }},
 	},
 	"memcached": {
-		{"Running for", seconds("uptime_seconds")},
+		{"Uptime", seconds("uptime_seconds")},
 		{"Items", count("current_items")},
-		{"Evicted since the start", count("items_evicted_total")},
-		{"Stored since the start", count("items_total")},
-		{"Connections at most", count("max_connections")},
+		{"Total evictions", count("items_evicted_total")},
+		{"Total items stored", count("items_total")},
+		{"Connection limit", count("max_connections")},
 		{"Version", func(r reading) string { return r.label("version", "version") }},
 	},
 }

@@ -73,9 +73,9 @@ func (s *redisServer) exchange(out []byte, n int) (list []reply, err error) {
 func plain(err error) error {
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return fmt.Errorf("the server has not answered within %.0f s", answerTime.Seconds())
+		return fmt.Errorf("the server did not reply within %.0f s", answerTime.Seconds())
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, net.ErrClosed):
-		return errors.New("the server has closed the connection")
+		return errors.New("the server closed the connection")
 	}
 	return err
 }
@@ -117,7 +117,7 @@ func (s *redisServer) find(q search) (found, error) {
 			return f, err
 		}
 		if len(part.list) != 2 {
-			return f, errors.New("the server's reply cannot be read")
+			return f, errors.New("cannot parse the server's reply")
 		}
 		f.looked += step
 		if len(part.list[1].list) < step/10 {
@@ -207,7 +207,7 @@ func (s *redisServer) read(db int, key string) (item, error) {
 		return it, err
 	}
 	size, _ := strconv.Atoi(parts[0].text)
-	length := [2]string{"Parts", page.Count(float64(size))}
+	length := [2]string{"Elements", page.Count(float64(size))}
 	if it.Type == "string" {
 		length = [2]string{"Length", page.Count(float64(size)) + " bytes"}
 	}
@@ -306,7 +306,7 @@ func (s *redisServer) askLog(log string, words ...string) (reply, error) {
 }
 
 func (s *redisServer) noted(log string) (table, error) {
-	t, write := table{Columns: []string{"When", "#Took", "@Command", "Client", "@Name"}}, page.Micros
+	t, write := table{Columns: []string{"Time", "#Duration", "@Command", "Client", "@Name"}}, page.Micros
 	if log != "slow" {
 		t.Columns[1], write = "#Size", page.Bytes
 	}

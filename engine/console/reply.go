@@ -25,7 +25,7 @@ const (
 	maxDepth = 32
 )
 
-var errTooLong = errors.New("the server answers with more than 4 MB, which is too much for a page")
+var errTooLong = errors.New("the reply exceeds the console's limit of 4 MB")
 
 // replies reads them from a connection.
 type replies struct {
@@ -58,7 +58,7 @@ func (r *replies) value(depth int) (reply, error) {
 		return reply{}, err
 	}
 	if line == "" || depth > maxDepth {
-		return reply{}, errors.New("the server's reply cannot be read")
+		return reply{}, errors.New("cannot parse the server's reply")
 	}
 	v := reply{kind: line[0], text: line[1:]}
 	switch v.kind {
@@ -66,7 +66,7 @@ func (r *replies) value(depth int) (reply, error) {
 		n, err := strconv.Atoi(v.text)
 		switch {
 		case err != nil:
-			return reply{}, fmt.Errorf("the server's reply cannot be read: %w", err)
+			return reply{}, fmt.Errorf("cannot parse the server's reply: %w", err)
 		case n < 0:
 			return reply{kind: v.kind, null: true}, nil
 		}
@@ -85,7 +85,7 @@ func (r *replies) value(depth int) (reply, error) {
 		n, err := strconv.Atoi(v.text)
 		switch {
 		case err != nil:
-			return reply{}, fmt.Errorf("the server's reply cannot be read: %w", err)
+			return reply{}, fmt.Errorf("cannot parse the server's reply: %w", err)
 		case n < 0:
 			return reply{kind: v.kind, null: true}, nil
 		case v.kind == '%' || v.kind == '|':

@@ -31,7 +31,7 @@ type speaker interface {
 	run(text string) string // commands as they are typed, and the replies as people read them
 }
 
-var errMissing = errors.New("this server has no such function")
+var errMissing = errors.New("not supported by this server")
 
 // search asks for keys that begin with a prefix, from a place where an earlier search has stopped.
 type search struct {

@@ -26,7 +26,7 @@ type topSection struct {
 	table
 }
 
-var topTitles = map[string]string{"prefixes": "Memory by prefix", "bigkeys": "Largest keys", "hotkeys": "Most used keys", "types": "Memory by type"}
+var topTitles = map[string]string{"prefixes": "Memory by prefix", "bigkeys": "Largest keys", "hotkeys": "Hot keys", "types": "Memory by type"}
 
 func (v *visit) top(at speaker) (shown, error) {
 	if v.topCommand() == "" {

@@ -31,7 +31,7 @@ func open(destination string, json bool) (to place, name string, err error) {
 	}
 	u, err := url.Parse(destination)
 	if err != nil || u.Host == "" {
-		return nil, "", fmt.Errorf("%q is no address", config.RedactURL(destination))
+		return nil, "", fmt.Errorf("%q is not a valid address", config.RedactURL(destination))
 	}
 	switch u.Scheme {
 	case "http", "https":

@@ -35,8 +35,8 @@ func Lost() int64      { return lost.Load() }
 // Rows are the same as statistics of an engine.
 func Rows[F any]() []stat.Row[F] {
 	return []stat.Row[F]{
-		stat.Counter("log_lines_delivered", "Lines of logs that have arrived where log-delivery and slowlog-delivery say.", "log_lines_delivered_total", func(F) any { return Delivered() }),
-		stat.Counter("log_lines_lost", "Lines of logs that did not arrive there, and were given up.", "log_lines_lost_total", func(F) any { return Lost() }),
+		stat.Counter("log_lines_delivered", "Log lines delivered to the log-delivery and slowlog-delivery destinations.", "log_lines_delivered_total", func(F) any { return Delivered() }),
+		stat.Counter("log_lines_lost", "Log lines dropped because they could not be delivered.", "log_lines_lost_total", func(F) any { return Lost() }),
 	}
 }
 
@@ -183,13 +183,13 @@ func (q *Queue) run(log hclog.Logger) {
 			err := q.send(q.ctx, lines)
 			if err == nil {
 				if pause > 0 {
-					log.Info("log lines are delivered again", "to", q.name, "lost so far", Lost())
+					log.Info("log delivery resumed", "to", q.name, "lost so far", Lost())
 				}
 				pause = 0
 				continue
 			}
 			if pause == 0 {
-				log.Warn("log lines cannot be delivered; they wait, and some will be lost if that takes long", "to", q.name, "error", err)
+				log.Warn("log delivery failed; lines are buffered and will be dropped if the buffer fills", "to", q.name, "error", err)
 			}
 			pause = min(max(2*pause, firstPause), lastPause)
 			on = q.wait(pause)

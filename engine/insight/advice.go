@@ -19,7 +19,7 @@ type shownModel struct {
 }
 
 var modelRows = []stat.Row[shownModel]{
-	stat.Gauge("hits", "Part of look-ups that would be hits with other memory or another policy, by a simulation of some keys.", "simulated_hit_ratio", func(m shownModel) any {
+	stat.Gauge("hits", "Estimated hit rate with a different memory limit or policy, simulated on a sample of keys.", "simulated_hit_ratio", func(m shownModel) any {
 		return stat.Shown{Text: percent(m.hits), Value: m.hits}
 	}),
 	stat.Text("memory", func(m shownModel) any { return m.memory }),
@@ -37,13 +37,13 @@ func (in *Insight) Advise() []Line {
 	switch {
 	case a.models != nil:
 	case in.store.MaxMemory() == 0:
-		return []Line{{About: true, Figures: "maxmemory is 0, so nothing is evicted and more memory brings nothing. With a limit, what half and double of it would bring is learnt from then on"}}
+		return []Line{{About: true, Figures: "maxmemory is 0, so nothing is evicted and more memory would not help. Set a limit to start estimating the hit rate at half and double that limit"}}
 	default:
-		return []Line{{About: true, Figures: fmt.Sprintf("nothing to compare yet: that begins with %d keys", fewItems)}}
+		return []Line{{About: true, Figures: fmt.Sprintf("not enough keys to compare yet: %d are required", fewItems)}}
 	}
 	lines := []Line{{About: true, Figures: in.measured(now)}}
 	if a.expected < enough {
-		return append(lines, Line{About: true, Figures: fmt.Sprintf("too few look-ups to compare yet: that begins with %d", enough)})
+		return append(lines, Line{About: true, Figures: fmt.Sprintf("not enough lookups to compare yet: %d are required", enough)})
 	}
 	for _, m := range a.shown() {
 		lines = append(lines, Line{Figures: strings.TrimSpace(figures(modelRows, m))})
@@ -53,11 +53,11 @@ func (in *Insight) Advise() []Line {
 
 func (in *Insight) measured(now time.Time) string {
 	a := &in.advisor
-	hits := "no look-ups yet"
+	hits := "no lookups yet"
 	if a.all >= 1 {
 		hits = percent(a.found/a.all) + " hits measured"
 	}
-	return fmt.Sprintf("%s; simulated with 1 key in %d for %s, %.0f look-ups of them", hits, 1<<a.bits, now.Sub(a.since).Round(time.Second), a.expected)
+	return fmt.Sprintf("%s; simulated with 1 key in %d for %s, %.0f sampled lookups", hits, 1<<a.bits, now.Sub(a.since).Round(time.Second), a.expected)
 }
 
 // shown gives all models, in the order of memory, the policy in force first.

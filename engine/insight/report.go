@@ -55,8 +55,8 @@ type (
 )
 
 var groupRows = []stat.Row[shownGroup]{
-	stat.Gauge("bytes", "Bytes of keys and their values, by how the keys' names begin.", "prefix_bytes", func(g shownGroup) any { return g.Bytes }),
-	stat.Gauge("keys", "Keys, by how their names begin.", "prefix_keys", func(g shownGroup) any { return g.Keys }),
+	stat.Gauge("bytes", "Bytes used by keys and their values, by key prefix.", "prefix_bytes", func(g shownGroup) any { return g.Bytes }),
+	stat.Gauge("keys", "Keys, by key prefix.", "prefix_keys", func(g shownGroup) any { return g.Keys }),
 	stat.Text("share", func(g shownGroup) any { return percent(g.share) }),
 	stat.Text("error", func(g shownGroup) any { return percent(g.off) }),
 }
@@ -81,7 +81,7 @@ var bigRows = []stat.Row[shownKey]{
 var hotRows = []stat.Row[shownHot]{
 	stat.Text("reads/s", func(k shownHot) any { return rate(k.reads / k.seconds) }),
 	stat.Text("writes/s", func(k shownHot) any { return rate(k.writes / k.seconds) }),
-	stat.Gauge("share", "Part of all uses of keys that the key used most has, lately.", "hottest_key_ratio", func(k shownHot) any {
+	stat.Gauge("share", "Share of recent key accesses that went to the hottest key.", "hottest_key_ratio", func(k shownHot) any {
 		return stat.Shown{Text: percent(k.share), Value: k.share}
 	}),
 	stat.Text("error", func(k shownHot) any { return percent(k.off) }),
@@ -134,12 +134,12 @@ func (in *Insight) Top(tx *core.Tx, wanted []Section, count int, names Names) []
 // basis says what a section is made from, and so how exact it is.
 func (in *Insight) basis(s Section, c *census, now time.Time) string {
 	if s == HotKeys {
-		return fmt.Sprintf("uses of the last minute, about %s a second; one in many is counted, the error says how exact that is", rate(in.hot.all/max(in.hot.seconds, 1)))
+		return fmt.Sprintf("accesses in the last minute, about %s per second; counts are sampled, with the error shown", rate(in.hot.all/max(in.hot.seconds, 1)))
 	}
 	if c.ended.IsZero() {
-		return fmt.Sprintf("%d of %d keys looked at so far, which stand for the others", c.seen, max(c.items, c.seen))
+		return fmt.Sprintf("estimated from %d of %d keys scanned so far", c.seen, max(c.items, c.seen))
 	}
-	return fmt.Sprintf("all %d keys, looked at %s ago", c.seen, now.Sub(c.ended).Round(time.Second))
+	return fmt.Sprintf("all %d keys, scanned %s ago", c.seen, now.Sub(c.ended).Round(time.Second))
 }
 
 func figures[F any](rows []stat.Row[F], of F) string {

@@ -131,7 +131,7 @@ func (a *auth) reload() error {
 // reloadUsers is reload for SIGHUP: the log hears of it.
 func (e *Engine) reloadUsers() {
 	if err := e.auth.reload(); err != nil {
-		e.log.Error("the file of users is not read again, everybody known stays known", "error", err)
+		e.log.Error("cannot reload the user file, the current users remain valid", "error", err)
 	}
 }
 

@@ -51,7 +51,7 @@ func parseUsers(data []byte, take func(u *users, name, rest []byte)) (*users, er
 		case len(line) > maxUserLine:
 			return nil, fmt.Errorf("line %d: longer than %d bytes", n, maxUserLine)
 		case bytes.IndexByte(line, 0) >= 0:
-			return nil, fmt.Errorf("line %d: has a zero byte", n)
+			return nil, fmt.Errorf("line %d: contains a NUL byte", n)
 		case !found || len(name) == 0 || len(rest) == 0:
 			return nil, fmt.Errorf("line %d: malformed entry, should be 'user:password'", n)
 		}

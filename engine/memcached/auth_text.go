@@ -14,9 +14,9 @@ const (
 
 var authCommands = []command{
 	{name: "refresh_auth", min: 1, max: 1, run: cmdREFRESHAUTH, syntax: "refresh_auth",
-		about: "Reads the file of users again, as SIGHUP does. Clients that are in stay in."},
+		about: "Reloads the user file, as SIGHUP does. Authenticated clients stay connected."},
 	{name: "refresh_certs", min: 1, run: cmdREFRESHCERTS, syntax: "refresh_certs",
-		about: "Reads the certificates of TLS again, as SIGHUP does. If they are no good, the old ones stay in use."},
+		about: "Reloads the TLS certificates, as SIGHUP does. If they are invalid, the previous ones remain in use."},
 }
 
 const replyNoTLS = "Error TLS not enabled"
@@ -28,7 +28,7 @@ func cmdREFRESHCERTS(x *call) string {
 		return replyNoTLS
 	}
 	if err := (*certs).Reload(); err != nil {
-		return "SERVER_ERROR the certificates cannot be read"
+		return "SERVER_ERROR cannot reload the certificates"
 	}
 	return replyOK
 }
@@ -39,8 +39,8 @@ func cmdREFRESHAUTH(x *call) string {
 		return "SERVER_ERROR authentication is not enabled"
 	}
 	if err := x.e.auth.reload(); err != nil {
-		x.e.log.Error("the file of users is not read again, everybody known stays known", "error", err)
-		return "SERVER_ERROR the file of users cannot be read"
+		x.e.log.Error("cannot reload the user file, the current users remain valid", "error", err)
+		return "SERVER_ERROR cannot read the user file"
 	}
 	return replyOK
 }

@@ -49,7 +49,7 @@ func (x *call) begin(s *session, w *engine.Worker) {
 func (x *call) finish() {
 	served := x.served
 	if x.outlived() {
-		x.s.c.Kill("the server's lease in its group ended before it could answer")
+		x.s.c.Kill("the server's lease expired before it could reply")
 	} else if served {
 		x.e.group.waits.hold(x.s.c)
 	}

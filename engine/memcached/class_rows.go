@@ -105,29 +105,29 @@ type classRowOf = stat.Row[*classFigures]
 // What the original tells of its queues are figures of COLD under policies that have none.
 var itemRows = []classRowOf{
 	stat.Gauge("number", "Items of a size class.", "slab_current_items", func(c *classFigures) any { return c.items }),
-	stat.Gauge("number_hot", "Items of a size class in the queue HOT.", "slab_hot_items", func(c *classFigures) any { return c.in[evict.Hot] }),
-	stat.Gauge("number_warm", "Items of a size class in the queue WARM.", "slab_warm_items", func(c *classFigures) any { return c.in[evict.Warm] }),
-	stat.Gauge("number_cold", "Items of a size class in the queue COLD.", "slab_cold_items", func(c *classFigures) any { return c.in[evict.Cold] }),
-	stat.Gauge("number_temp", "Items of a size class that live short.", "slab_temporary_items", func(c *classFigures) any {
+	stat.Gauge("number_hot", "Items of a size class in the HOT queue.", "slab_hot_items", func(c *classFigures) any { return c.in[evict.Hot] }),
+	stat.Gauge("number_warm", "Items of a size class in the WARM queue.", "slab_warm_items", func(c *classFigures) any { return c.in[evict.Warm] }),
+	stat.Gauge("number_cold", "Items of a size class in the COLD queue.", "slab_cold_items", func(c *classFigures) any { return c.in[evict.Cold] }),
+	stat.Gauge("number_temp", "Items of a size class in the TEMP queue (short TTL).", "slab_temporary_items", func(c *classFigures) any {
 		if c.e.conf.Int("temporary-ttl") < 0 {
 			return nil
 		}
 		return c.in[evict.Temp]
 	}),
-	stat.Gauge("age_hot", "Seconds since the use of the oldest item of a size class in HOT.", "slab_hot_age_seconds", func(c *classFigures) any { return c.age[evict.Hot] }),
-	stat.Gauge("age_warm", "Seconds since the use of the oldest item of a size class in WARM.", "slab_warm_age_seconds", func(c *classFigures) any { return c.age[evict.Warm] }),
-	stat.Gauge("age", "Seconds since the use of the oldest item of a size class.", "slab_items_age_seconds", func(c *classFigures) any { return c.age[evict.Cold] }),
+	stat.Gauge("age_hot", "Idle time in seconds of the oldest HOT item of a size class.", "slab_hot_age_seconds", func(c *classFigures) any { return c.age[evict.Hot] }),
+	stat.Gauge("age_warm", "Idle time in seconds of the oldest WARM item of a size class.", "slab_warm_age_seconds", func(c *classFigures) any { return c.age[evict.Warm] }),
+	stat.Gauge("age", "Idle time in seconds of the oldest item of a size class.", "slab_items_age_seconds", func(c *classFigures) any { return c.age[evict.Cold] }),
 	stat.Gauge("mem_requested", "Bytes of the blocks of a size class that hold items.", "slab_mem_requested_bytes", func(c *classFigures) any { return c.bytes }), // whole blocks
 	removed("evicted", "Items of a size class that were evicted.", "slab_items_evicted_total", evicted),
-	removed("evicted_nonzero", "Of those, with an expiry.", "slab_items_evicted_nonzero_total", evictedTimed),
-	stat.Gauge("evicted_time", "Seconds since its use of the item of a size class that was evicted last.", "slab_items_evicted_time_seconds", func(c *classFigures) any { return c.e.evictedIdle[c.id].Load() }),
-	ofClass("outofmemory", "Items of a size class refused for want of memory.", "slab_items_outofmemory_total", classNoMemory),
+	removed("evicted_nonzero", "Evicted items of a size class that had a TTL.", "slab_items_evicted_nonzero_total", evictedTimed),
+	stat.Gauge("evicted_time", "Idle time in seconds of the most recently evicted item of a size class.", "slab_items_evicted_time_seconds", func(c *classFigures) any { return c.e.evictedIdle[c.id].Load() }),
+	ofClass("outofmemory", "Items of a size class rejected because memory ran out.", "slab_items_outofmemory_total", classNoMemory),
 	stat.Text("tailrepairs", none),
 	stat.Text("reclaimed", none),
-	removed("expired_unfetched", "Items of a size class that expired before anybody read them.", "slab_items_expired_unfetched_total", expiredUnread),
-	removed("evicted_unfetched", "Items of a size class that were evicted before anybody read them.", "slab_items_evicted_unfetched_total", evictedUnread),
-	queued("evicted_active", "Items of a size class that were evicted though they had been read lately.", "slab_items_evicted_active_total", evictedActive),
-	removed("crawler_reclaimed", "Items of a size class that were removed since they had expired.", "slab_items_crawler_reclaimed_total", expired),
+	removed("expired_unfetched", "Items of a size class that expired without being fetched.", "slab_items_expired_unfetched_total", expiredUnread),
+	removed("evicted_unfetched", "Items of a size class that were evicted without being fetched.", "slab_items_evicted_unfetched_total", evictedUnread),
+	queued("evicted_active", "Items of a size class that were evicted although recently accessed.", "slab_items_evicted_active_total", evictedActive),
+	removed("crawler_reclaimed", "Expired items of a size class that were reclaimed.", "slab_items_crawler_reclaimed_total", expired),
 	stat.Text("crawler_items_checked", none),
 	stat.Text("lrutail_reflocked", none),
 	queued("moves_to_cold", "Items of a size class that were moved to COLD.", "slab_items_moves_to_cold", movedToCold),
@@ -142,8 +142,8 @@ var itemRows = []classRowOf{
 
 // What the original calls a page is a span here.
 var slabRows = []classRowOf{
-	stat.Gauge("chunk_size", "Bytes of a block of a size class.", "slab_chunk_size_bytes", func(c *classFigures) any { return classSize(c.id) }),
-	stat.Gauge("chunks_per_page", "Blocks of a size class on a page.", "slab_chunks_per_page", func(c *classFigures) any { return c.blocks / c.spans }),
+	stat.Gauge("chunk_size", "Block size of a size class in bytes.", "slab_chunk_size_bytes", func(c *classFigures) any { return classSize(c.id) }),
+	stat.Gauge("chunks_per_page", "Blocks per page of a size class.", "slab_chunks_per_page", func(c *classFigures) any { return c.blocks / c.spans }),
 	stat.Gauge("total_pages", "Pages of a size class.", "slab_current_pages", func(c *classFigures) any { return c.spans }),
 	stat.Gauge("total_chunks", "Blocks of a size class.", "slab_current_chunks", func(c *classFigures) any { return c.blocks }),
 	stat.Gauge("used_chunks", "Blocks of a size class in use.", "slab_chunks_used", func(c *classFigures) any { return c.used }),
@@ -160,8 +160,8 @@ var slabRows = []classRowOf{
 }
 
 const (
-	hitsHelp = "Reads of items of a size class by their queue."
-	slabHelp = "Commands on items of a size class by what came of them."
+	hitsHelp = "Hits on items of a size class, by LRU queue."
+	slabHelp = "Commands on items of a size class, by outcome."
 )
 
 // none is zero for a class.

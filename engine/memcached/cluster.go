@@ -39,8 +39,8 @@ type cluster struct {
 }
 
 var (
-	errTopology   = errors.New("want a version, a newline, and nodes as host|ip|port with blanks between them")
-	errOldVersion = errors.New("the version is not above that of the list there is")
+	errTopology   = errors.New("want a version, a newline, and space-separated nodes as host|ip|port")
+	errOldVersion = errors.New("the version must be higher than that of the current node list")
 )
 
 // parseTopology checks what a client sends as a list and makes its end a single newline, which clients rely on.
@@ -171,7 +171,7 @@ func (e *Engine) followCluster() {
 		before := e.cluster.now.Load()
 		e.cluster.configure(e.conf.Get("cluster-nodes"), e.conf.Int("cluster-version"))
 		if now := e.cluster.now.Load(); now != before && now != nil {
-			e.log.Info(fmt.Sprintf("clients are told of version %d of the list of nodes", now.version))
+			e.log.Info(fmt.Sprintf("serving version %d of the node list to clients", now.version))
 		}
 	}
 	follow()

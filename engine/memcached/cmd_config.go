@@ -4,21 +4,21 @@ package memcached
 
 var configCommands = []command{
 	{name: "config", min: 3, run: cmdNothing, subs: configSubs,
-		syntax: "config get|set|delete cluster …", about: "The list of nodes for clients that discover them, as in ElastiCache."},
+		syntax: "config get|set|delete cluster …", about: "Manages the node list for ElastiCache-style Auto Discovery."},
 }
 
 var configSubs = []command{
-	{name: "get", min: 3, max: 3, run: cmdCONFIGGET, syntax: "config get cluster", about: "The list: `CONFIG cluster <flags> <bytes>`, the version, the nodes as `host|ip|port`, END. Without a list ERROR, as a server that has none answers."},
+	{name: "get", min: 3, max: 3, run: cmdCONFIGGET, syntax: "config get cluster", about: "Returns the node list: `CONFIG cluster <flags> <bytes>`, the version, the nodes as `host|ip|port`, END. Returns ERROR if no list is set."},
 	{name: "set", min: 5, max: 6, noreply: 5, flags: flagBody, args: configSetArgs, run: cmdCONFIGSET,
-		syntax: "config set cluster <flags> <bytes> [noreply]", about: "Replaces the list by one with a higher version (the setting cluster-changes says who may)."},
-	{name: "delete", min: 3, max: 4, noreply: 3, run: cmdCONFIGDELETE, syntax: "config delete cluster [noreply]", about: "Forgets the list (the setting cluster-changes says who may)."},
+		syntax: "config set cluster <flags> <bytes> [noreply]", about: "Replaces the node list with one that has a higher version (subject to the cluster-changes setting)."},
+	{name: "delete", min: 3, max: 4, noreply: 3, run: cmdCONFIGDELETE, syntax: "config delete cluster [noreply]", about: "Deletes the node list (subject to the cluster-changes setting)."},
 }
 
 const (
 	replyNoChange   = "CLIENT_ERROR changing the list of nodes is not allowed"
 	replyBadName    = "CLIENT_ERROR unknown configuration name"
 	replyBadNodes   = "CLIENT_ERROR bad list of nodes"
-	replyOldVersion = "CLIENT_ERROR the version must be above that of the list there is"
+	replyOldVersion = "CLIENT_ERROR the version must be higher than that of the current node list"
 )
 
 // config get <name>
@@ -93,5 +93,5 @@ func (x *call) changedCluster(t *topology) {
 	if t != nil {
 		version = t.version
 	}
-	x.e.log.Info("a client has changed the list of nodes", "conn", x.s.c.ID, "version", version)
+	x.e.log.Info("node list changed by a client", "conn", x.s.c.ID, "version", version)
 }

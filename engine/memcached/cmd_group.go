@@ -10,7 +10,7 @@ import (
 
 var groupCommands = []command{
 	{name: "group", min: 2, flags: flagStream, run: cmdNothing, subs: groupSubs,
-		syntax: "group leave|takeover", about: "Changes this server's part in its group (the setting cluster-changes says who may)."},
+		syntax: "group leave|takeover", about: "Changes this server's role in its group (subject to the cluster-changes setting)."},
 }
 
 var groupSubs = []command{
@@ -40,11 +40,11 @@ func (x *call) orderMember(order func() error) string {
 	case !x.e.group.on:
 		return replyNoGroup
 	}
-	x.e.log.Info("a client has sent group "+x.cmd.name, "client", address(s.c.Remote()))
+	x.e.log.Info("client sent group "+x.cmd.name, "client", address(s.c.Remote()))
 	s.state = inOrder
 	s.operator.Store(true)
 	s.c.Suspend()
-	x.e.group.start("order to the group", func() {
+	x.e.group.start("group command", func() {
 		reply := replyOK
 		if err := order(); err != nil {
 			reply = "SERVER_ERROR " + strings.Join(strings.Fields(err.Error()), " ")

@@ -10,7 +10,7 @@ var metaItemCommands = []command{
 		about:  "Removes the item. I marks it stale instead, T then sets its expiry; x empties it instead."},
 	{name: "ma", min: 2, key: 1, flags: flagGrows, meta: &metaRow{noKey: replyError, tooMany: replyManyOptions, badFlags: replyVague, modes: "I+D-", badMode: replyBadMA}, run: cmdMA,
 		syntax: "ma <key> [b c C<version> D<delta> E<version> J<initial> k M<mode> N<expiry> O<opaque> q t T<expiry> v]",
-		about:  "Adds to a decimal number, or with MD subtracts from it; N makes a missing one."},
+		about:  "Increments a decimal number, or decrements it with MD; N creates a missing item."},
 }
 
 // md <key> <flag>*

@@ -9,10 +9,10 @@ import (
 )
 
 var retrievalCommands = []command{
-	{name: "get", min: 2, key: 1, flags: flagKeys, syntax: "get <key>*", about: "Values of the keys that are there."},
-	{name: "gets", min: 2, key: 1, flags: flagKeys | flagCAS | flagGrows, syntax: "gets <key>*", about: "As get, with the version for cas."},
-	{name: "gat", min: 2, key: 2, flags: flagKeys | flagTouch | flagGrows, syntax: "gat <expiry> <key>*", about: "As get, and sets a new expiry."},
-	{name: "gats", min: 2, key: 2, flags: flagKeys | flagTouch | flagCAS | flagGrows, syntax: "gats <expiry> <key>*", about: "As gets, and sets a new expiry."},
+	{name: "get", min: 2, key: 1, flags: flagKeys, syntax: "get <key>*", about: "Returns the values of the keys that exist."},
+	{name: "gets", min: 2, key: 1, flags: flagKeys | flagCAS | flagGrows, syntax: "gets <key>*", about: "Like get, but also returns the CAS value."},
+	{name: "gat", min: 2, key: 2, flags: flagKeys | flagTouch | flagGrows, syntax: "gat <expiry> <key>*", about: "Like get, but also sets a new expiry."},
+	{name: "gats", min: 2, key: 2, flags: flagKeys | flagTouch | flagCAS | flagGrows, syntax: "gats <expiry> <key>*", about: "Like gets, but also sets a new expiry."},
 	{name: "bget", min: 2, key: 1, flags: flagKeys, syntax: "bget <key>*", about: "Old name of get."},
 }
 

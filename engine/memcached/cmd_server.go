@@ -8,9 +8,9 @@ import (
 )
 
 var serverCommands = []command{
-	{name: "version", min: 1, run: cmdVERSION, syntax: "version", about: "The memcached version whose behaviour this is."},
+	{name: "version", min: 1, run: cmdVERSION, syntax: "version", about: "Returns the memcached version that this server is compatible with."},
 	{name: "verbosity", min: 2, max: 3, noreply: 1, args: verbosityArgs, run: cmdVERBOSITY,
-		syntax: "verbosity <level> [noreply]", about: "How much goes to the log: 0, 1, or 2 for every request."},
+		syntax: "verbosity <level> [noreply]", about: "Sets the log verbosity: 0, 1, or 2 to log every request."},
 	{name: "quit", min: 1, run: cmdQUIT, syntax: "quit", about: "Closes the connection."},
 	{name: "shutdown", min: 1, flags: flagStream, run: cmdSHUTDOWN, syntax: "shutdown [graceful]", about: "Stops the server, if it was started with -A."},
 	{name: "flush_all", min: 1, max: 3, noreply: 1, flags: flagData | flagAll, run: cmdFLUSHALL,

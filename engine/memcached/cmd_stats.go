@@ -3,22 +3,22 @@
 package memcached
 
 var statsCommands = []command{
-	{name: "stats", min: 1, run: cmdSTATS, subs: statsReports, syntax: "stats [<report>]", about: "Figures of the server, or one of the reports below."},
+	{name: "stats", min: 1, run: cmdSTATS, subs: statsReports, syntax: "stats [<report>]", about: "Returns server statistics, or one of the reports below."},
 }
 
 var statsReports = []command{
-	{name: "settings", min: 2, run: cmdStatsSettings, syntax: "stats settings", about: "Settings in force."},
+	{name: "settings", min: 2, run: cmdStatsSettings, syntax: "stats settings", about: "Current settings."},
 	{name: "items", min: 2, flags: flagData, run: cmdStatsItems, syntax: "stats items", about: "Items by size class."},
 	{name: "slabs", min: 2, flags: flagData, run: cmdStatsSlabs, syntax: "stats slabs", about: "Size classes of the store: blocks and pages."},
-	{name: "sizes", min: 2, flags: flagData, run: cmdStatsSizes, syntax: "stats sizes", about: "Items by size, counted by a walk over the store; only when enabled."},
+	{name: "sizes", min: 2, flags: flagData, run: cmdStatsSizes, syntax: "stats sizes", about: "Item counts by size, from a scan of the store; only when enabled."},
 	{name: "sizes_enable", min: 2, run: cmdSizesEnable, syntax: "stats sizes_enable", about: "Enables stats sizes."},
 	{name: "sizes_disable", min: 2, run: cmdSizesDisable, syntax: "stats sizes_disable", about: "Disables stats sizes."},
 	{name: "conns", min: 2, run: cmdStatsConns, syntax: "stats conns", about: "Connections."},
-	{name: "reset", min: 2, run: cmdStatsReset, syntax: "stats reset", about: "Sets the counters to zero."},
-	{name: "detail", min: 2, run: cmdStatsDetail, syntax: "stats detail on|off|dump", about: "Counts by the part of the key before the delimiter."},
+	{name: "reset", min: 2, run: cmdStatsReset, syntax: "stats reset", about: "Resets the counters."},
+	{name: "detail", min: 2, run: cmdStatsDetail, syntax: "stats detail on|off|dump", about: "Statistics by key prefix, up to the delimiter."},
 	{name: "cachedump", min: 2, flags: flagData | flagText, run: cmdCachedump, syntax: "stats cachedump <class> <limit>", about: "Keys of a size class, at most 2 MB of them."},
-	{name: "top", min: 2, flags: flagData | flagText, run: cmdStatsTop, syntax: "stats top [prefixes|bigkeys|hotkeys] [<count>]", about: "What keys cost: by how their names begin, the largest and the hottest; 10 lines of each."},
-	{name: "advise", min: 2, flags: flagText, run: cmdStatsAdvise, syntax: "stats advise", about: "What the hit rate would be with half and double the memory, and with other policies."},
+	{name: "top", min: 2, flags: flagData | flagText, run: cmdStatsTop, syntax: "stats top [prefixes|bigkeys|hotkeys] [<count>]", about: "Memory by key prefix, the largest keys and the hottest keys; 10 lines each."},
+	{name: "advise", min: 2, flags: flagText, run: cmdStatsAdvise, syntax: "stats advise", about: "Estimated hit rate with half and double the memory, and with other policies."},
 	{name: "extstore", min: 2, flags: flagText, run: cmdStatsNothing, syntax: "stats extstore", about: "Empty: items are never on disk."},
 }
 

@@ -14,15 +14,15 @@ var storageCommands = []command{
 	{name: "set", min: 5, max: 6, key: 1, noreply: 1, flags: storage | flagReplace, args: storageArgs, run: cmdSET,
 		syntax: "set <key> <flags> <expiry> <bytes> [noreply]", about: "Stores the value."},
 	{name: "add", min: 5, max: 6, key: 1, noreply: 1, flags: storage, args: storageArgs, run: cmdADD,
-		syntax: "add <key> <flags> <expiry> <bytes> [noreply]", about: "Stores the value if the key is not there."},
+		syntax: "add <key> <flags> <expiry> <bytes> [noreply]", about: "Stores the value if the key does not exist."},
 	{name: "replace", min: 5, max: 6, key: 1, noreply: 1, flags: storage, args: storageArgs, run: cmdREPLACE,
-		syntax: "replace <key> <flags> <expiry> <bytes> [noreply]", about: "Stores the value if the key is there."},
+		syntax: "replace <key> <flags> <expiry> <bytes> [noreply]", about: "Stores the value if the key exists."},
 	{name: "append", min: 5, max: 6, key: 1, noreply: 1, flags: storage, args: storageArgs, run: cmdAPPEND,
-		syntax: "append <key> <flags> <expiry> <bytes> [noreply]", about: "Puts bytes behind a value that is there; flags and expiry are ignored."},
+		syntax: "append <key> <flags> <expiry> <bytes> [noreply]", about: "Appends bytes to an existing value; flags and expiry are ignored."},
 	{name: "prepend", min: 5, max: 6, key: 1, noreply: 1, flags: storage, args: storageArgs, run: cmdPREPEND,
-		syntax: "prepend <key> <flags> <expiry> <bytes> [noreply]", about: "Puts bytes before a value that is there; flags and expiry are ignored."},
+		syntax: "prepend <key> <flags> <expiry> <bytes> [noreply]", about: "Prepends bytes to an existing value; flags and expiry are ignored."},
 	{name: "cas", min: 6, max: 7, key: 1, noreply: 1, flags: storage | flagCAS, args: storageArgs, run: cmdCAS,
-		syntax: "cas <key> <flags> <expiry> <bytes> <version> [noreply]", about: "Stores the value if nobody changed it since gets gave the version."},
+		syntax: "cas <key> <flags> <expiry> <bytes> <version> [noreply]", about: "Stores the value if it has not changed since gets returned the CAS value."},
 }
 
 // announced reads the length of a body, -1 if there is none that could be meant. The original cuts it to 32 bits;

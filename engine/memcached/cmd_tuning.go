@@ -11,35 +11,35 @@ import (
 
 var tuningCommands = []command{
 	{name: "slabs", min: 1, flags: flagData, run: cmdNothing, subs: slabsCommands,
-		syntax: "slabs reassign|automove …", about: "How the store packs its memory."},
+		syntax: "slabs reassign|automove …", about: "Controls memory compaction."},
 	{name: "lru", min: 2, noreply: 1, run: cmdNothing, subs: lruCommands,
-		syntax: "lru mode|tune|temp_ttl … [noreply]", about: "What is evicted."},
+		syntax: "lru mode|tune|temp_ttl … [noreply]", about: "Controls eviction."},
 	{name: "lru_crawler", min: 1, run: cmdNothing, subs: crawlerCommands,
-		syntax: "lru_crawler enable|disable|sleep|tocrawl|crawl|metadump|mgdump …", about: "Expired items are removed when they are due, without a crawler; metadump and mgdump list the keys."},
-	{name: "watch", min: 1, noreply: 1, flags: flagStream, run: cmdWATCH, syntax: "watch [fetchers mutations evictions deletions connevents sysevents rawcmds]", about: "Sends what happens from now on, a line an event: looks (fetchers, the default), stores (mutations), evictions, deletions by delete and md, connections (connevents). Nothing else is answered any more."},
+		syntax: "lru_crawler enable|disable|sleep|tocrawl|crawl|metadump|mgdump …", about: "Items are removed when they expire, without a crawler; metadump and mgdump list the keys."},
+	{name: "watch", min: 1, noreply: 1, flags: flagStream, run: cmdWATCH, syntax: "watch [fetchers mutations evictions deletions connevents sysevents rawcmds]", about: "Streams events, one per line: reads (fetchers, the default), writes (mutations), evictions, deletions by delete and md, connections (connevents). The connection then answers no other commands."},
 	{name: "extstore", min: 2, noreply: 1, run: cmdNothing, subs: nil, syntax: "extstore …", about: "Refused: items are never on disk."},
 }
 
 var slabsCommands = []command{
 	{name: "reassign", min: 4, max: 4, args: reassignArgs, run: func(*call) string { return replyNoSpare },
-		syntax: "slabs reassign <from> <to>", about: "Checked; never has a page to move."},
-	{name: "automove", min: 3, noreply: 1, run: cmdAutomove, syntax: "slabs automove 0|1|2|ratio <r> [noreply]", about: "0 stops the compactor, 1 and 2 start it; the ratio is kept and shown."},
+		syntax: "slabs reassign <from> <to>", about: "Validates its arguments; there is never a page to move."},
+	{name: "automove", min: 3, noreply: 1, run: cmdAutomove, syntax: "slabs automove 0|1|2|ratio <r> [noreply]", about: "0 stops the compactor, 1 and 2 start it; the ratio is only stored and reported."},
 }
 
 var lruCommands = []command{
-	{name: "tune", min: 6, noreply: 1, run: cmdLRUTune, syntax: "lru tune <hot%> <warm%> <hot factor> <warm factor> [noreply]", about: "Shares of the memory, and ages as multiples of COLD's, that bound HOT and WARM. In force with segmented."},
+	{name: "tune", min: 6, noreply: 1, run: cmdLRUTune, syntax: "lru tune <hot%> <warm%> <hot factor> <warm factor> [noreply]", about: "Sets the limits of HOT and WARM: shares of memory, and ages as multiples of COLD's. Applies in segmented mode."},
 	{name: "mode", min: 3, noreply: 1, run: cmdLRUMode, syntax: "lru mode flat|segmented [noreply]", about: "Sets maxmemory-policy: allkeys-lru, memcached-lru."},
-	{name: "temp_ttl", min: 3, noreply: 1, run: cmdTempTTL, syntax: "lru temp_ttl <seconds> [noreply]", about: "Items that live so long at most are held until they are due; negative: none. In force with segmented."},
+	{name: "temp_ttl", min: 3, noreply: 1, run: cmdTempTTL, syntax: "lru temp_ttl <seconds> [noreply]", about: "Items with at most this TTL are kept until they expire; a negative value disables this. Applies in segmented mode."},
 }
 
 var crawlerCommands = []command{
-	{name: "crawl", min: 3, max: 3, run: cmdCrawl, syntax: "lru_crawler crawl <class>,…|all", about: "Checked; the expired items are gone already."},
-	{name: "metadump", min: 3, max: 3, flags: flagData, run: cmdMetadump, syntax: "lru_crawler metadump <class>,…|all|hash", about: "Sends every key, or those of some size classes, with what is known of it."},
-	{name: "mgdump", min: 3, max: 3, flags: flagData, run: cmdMgdump, syntax: "lru_crawler mgdump <class>,…|all|hash", about: "As metadump, but every line is the mg that reads the item; it ends with EN."},
-	{name: "tocrawl", min: 3, max: 3, run: cmdToCrawl, syntax: "lru_crawler tocrawl <n>", about: "Kept and shown: there is no crawler to bound."},
-	{name: "sleep", min: 3, max: 3, run: cmdCrawlSleep, syntax: "lru_crawler sleep <microseconds>", about: "Kept and shown: there is no crawler to slow down."},
-	{name: "enable", min: 2, max: 2, run: cmdCrawlOn, syntax: "lru_crawler enable", about: "Expired items are removed when they are due (the setting active-expire)."},
-	{name: "disable", min: 2, max: 2, run: cmdCrawlOff, syntax: "lru_crawler disable", about: "Expired items stay until somebody meets them or room is needed."},
+	{name: "crawl", min: 3, max: 3, run: cmdCrawl, syntax: "lru_crawler crawl <class>,…|all", about: "Validates its arguments; expired items are already removed."},
+	{name: "metadump", min: 3, max: 3, flags: flagData, run: cmdMetadump, syntax: "lru_crawler metadump <class>,…|all|hash", about: "Lists all keys, or those of the given size classes, with their metadata."},
+	{name: "mgdump", min: 3, max: 3, flags: flagData, run: cmdMgdump, syntax: "lru_crawler mgdump <class>,…|all|hash", about: "Like metadump, but each line is an mg command for the item; ends with EN."},
+	{name: "tocrawl", min: 3, max: 3, run: cmdToCrawl, syntax: "lru_crawler tocrawl <n>", about: "Only stored and reported: there is no crawler to limit."},
+	{name: "sleep", min: 3, max: 3, run: cmdCrawlSleep, syntax: "lru_crawler sleep <microseconds>", about: "Only stored and reported: there is no crawler to slow down."},
+	{name: "enable", min: 2, max: 2, run: cmdCrawlOn, syntax: "lru_crawler enable", about: "Removes items when they expire (the active-expire setting)."},
+	{name: "disable", min: 2, max: 2, run: cmdCrawlOff, syntax: "lru_crawler disable", about: "Expired items remain until they are accessed or memory is needed."},
 }
 
 // Replies of this family.

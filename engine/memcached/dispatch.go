@@ -48,7 +48,7 @@ func (x *call) unknown(line []byte) {
 	x.args = split(x.w.Args[:0], line, 0)
 	x.w.Args = x.args
 	if n := len(x.args); n > 0 && bytes.HasPrefix(x.last(), []byte("HTTP/")) && !maskedByFirstLetter(x.args[0]) {
-		x.e.log.Warn("closed a connection that spoke HTTP", "conn", x.s.c.ID)
+		x.e.log.Warn("closed a connection that sent an HTTP request", "conn", x.s.c.ID)
 		x.s.close("HTTP request")
 		return
 	}

@@ -22,7 +22,7 @@ func (e *Engine) PrepareStop(string) error {
 	}
 	m.StopsIn(2 * handoverPatience)
 	if err := e.group.HandOver(""); err != nil {
-		e.log.Warn("no replica takes this server's place before it stops", "reason", err)
+		e.log.Warn("stopping without a handover: no replica took over", "reason", err)
 	} else {
 		m.Retire()
 	}

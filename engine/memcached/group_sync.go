@@ -26,8 +26,8 @@ type durability struct {
 }
 
 var (
-	errNoHeirs = errors.New("there are no replicas that could take over without a group")
-	errNoWait  = errors.New("an answer over UDP cannot wait for replicas: leave udp-port at 0")
+	errNoHeirs = errors.New("failover candidates exist only in a group")
+	errNoWait  = errors.New("UDP replies cannot wait for replicas: leave udp-port at 0")
 )
 
 func (d *durability) init(g *membership) error {

@@ -17,7 +17,7 @@ func (s *session) order(word string, rest [][]byte) (reply string) {
 	case len(rest) != 2:
 		return "-ERR wrong number of arguments"
 	case s.e.group.on:
-		return "-ERR REPLICAOF is refused in a group: its members choose the primary"
+		return "-ERR REPLICAOF is not allowed in a group: its members elect the primary"
 	}
 	host, port := string(rest[0]), string(rest[1])
 	if strings.EqualFold(host, "no") && strings.EqualFold(port, "one") {

@@ -159,22 +159,22 @@ func (r *replica) run(ctx context.Context) {
 			delay, faultRetry = faultRetry, min(2*faultRetry, longestFaultRetry)
 		} else if text := err.Error(); text != r.told && ctx.Err() == nil {
 			r.told = text
-			r.e.log.Warn("the link to the primary is down, and tried again", "primary", r.primary, "error", err)
+			r.e.log.Warn("replication link to the primary is down, retrying", "primary", r.primary, "error", err)
 		}
 		r.alone.Store(r.warm && !r.grouped)
 		select {
 		case <-ctx.Done():
 		case <-time.After(delay/2 + rand.N(delay)):
 		case <-r.taken:
-			r.e.log.Warn("the primary is gone, and clients change items here: this server is a replica no more", "primary", r.primary)
+			r.e.log.Warn("the primary is unreachable and clients are writing to this server: replication stopped", "primary", r.primary)
 			r.stop()
 		}
 	}
 }
 
-var errEmpty = errors.New("it has begun anew without any items: those that are here stay, until it has some")
+var errEmpty = errors.New("the primary restarted empty: the local items are kept until it has items")
 
-var errTaken = errors.New("clients have changed items here before it was back")
+var errTaken = errors.New("clients wrote to this server before the primary returned")
 
 // once follows the primary for as long as the connection lasts.
 func (r *replica) once(ctx context.Context) error {
@@ -224,7 +224,7 @@ func (r *replica) once(ctx context.Context) error {
 	}
 	r.up.Store(true)
 	r.told = ""
-	r.e.log.Info("the link to the primary is up", "primary", r.primary, "all items came", answer.Full, "items", r.e.store.Len(0))
+	r.e.log.Info("replication link to the primary is up", "primary", r.primary, "full sync completed", answer.Full, "items", r.e.store.Len(0))
 	done := make(chan struct{})
 	defer close(done)
 	engine.Go("acknowledging to the primary", r.e.log, func() { r.acknowledge(conn, done) })
@@ -487,7 +487,7 @@ func (r *replica) flushed(rest [][]byte) error {
 	} else if n, ok := parseU64(rest[0]); ok {
 		at = n
 	} else {
-		return fmt.Errorf("%w: %.20q as a moment", errStrange, rest[0])
+		return fmt.Errorf("%w: %.20q as a timestamp", errStrange, rest[0])
 	}
 	r.e.flusher.expect(int64(at))
 	return nil

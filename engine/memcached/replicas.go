@@ -228,7 +228,7 @@ func (r *replicas) serve(conn *engine.Conn, id string, has uint64) {
 		reader.Close()
 	}
 	conn.Kill(err.Error())
-	r.e.log.Info("a replica has gone", "replica", conn.Remote().String(), "why", err)
+	r.e.log.Info("replica disconnected", "replica", conn.Remote().String(), "why", err)
 }
 
 // begin has the replica go on where it was, or gives it all items.
@@ -238,12 +238,12 @@ func (r *replicas) begin(conn *engine.Conn, id string, has uint64, wake func()) 
 			reader.Hold() // as after a full sync, it may lag by more than the backlog
 			reader.Seek(has)
 			reader.HoldMost(uint64(heldFactor * r.backlog()))
-			r.e.log.Info("a replica goes on where it was", "replica", conn.Remote().String(), "offset", has)
+			r.e.log.Info("partial resync of a replica accepted", "replica", conn.Remote().String(), "offset", has)
 			conn.Push([]byte("+CONTINUE " + h.ID + "\r\n"))
 			return reader, nil
 		}
 	}
-	r.e.log.Info("a replica gets all items", "replica", conn.Remote().String())
+	r.e.log.Info("starting a full sync of a replica", "replica", conn.Remote().String())
 	for {
 		reader, err := r.copy(conn, wake)
 		if !errors.Is(err, core.ErrBusy) {
@@ -258,7 +258,7 @@ func (r *replicas) begin(conn *engine.Conn, id string, has uint64, wake func()) 
 	}
 }
 
-var errFarBehind = errors.New("it takes the items more slowly than they change")
+var errFarBehind = errors.New("the replica cannot keep up with the write rate")
 
 // copying gathers items while the store is walked. A client that is about to change one hands it over first, and must not wait for the network.
 type copying struct {
@@ -358,7 +358,7 @@ func (r *replicas) stream(conn *engine.Conn, reader *changelog.Reader, news <-ch
 		if st := conn.Stats(); st.BytesIn != in {
 			heard, in = time.Now(), st.BytesIn
 		} else if time.Since(heard) > r.patience() {
-			return errors.New("nothing is heard of it")
+			return errors.New("the replica timed out")
 		}
 		if time.Since(said) > min(signOfLife, r.patience()/3) && (!r.e.group.on || r.e.group.Leased()) { // it would make a deposed primary diverge
 			r.log.Say([]byte("PING"))
@@ -386,7 +386,7 @@ func (s *session) fromReplica(in []byte) int {
 	var list [8][]byte
 	words, n, err := changelog.CutCommand(in, list[:0])
 	if err != nil || n == 0 && len(in) > maxLine {
-		s.close("no request of a replica")
+		s.close("invalid replication request")
 		return 0
 	}
 	if n == 0 || len(words) == 0 {

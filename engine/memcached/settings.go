@@ -55,7 +55,7 @@ func (e *Engine) followTuning() {
 		}
 		if policy := e.conf.Get("maxmemory-policy"); t != evict.DefaultSegments && policy != segmentedPolicy {
 			e.warnLRU.Do(func() { // whoever sets them expects queues
-				e.log.Warn("the settings of HOT, WARM and TEMP are in force only with the policy memcached-lru: lru mode segmented, or -o lru_maintainer",
+				e.log.Warn("the HOT, WARM and TEMP settings apply only to the memcached-lru policy: use lru mode segmented or -o lru_maintainer",
 					"maxmemory-policy", policy)
 			})
 		}

@@ -75,32 +75,32 @@ func (e *Engine) Samples(give func(stat.Sample)) {
 var generalRows = slices.Concat(serverRows, countRows, trafficRows, storeRows, udpRows, replicationRows, groupRows)
 
 // beyondRows are for monitoring alone.
-var beyondRows = append(delivery.Rows[*reading](), stat.Gauge("up", "1 as long as the server answers.", "", func(*reading) any { return 1 }))
+var beyondRows = append(delivery.Rows[*reading](), stat.Gauge("up", "1 while the server responds.", "", func(*reading) any { return 1 }))
 
 // zero reads what exists in the original alone, for those who look for it.
 func zero(*reading) any { return 0 }
 
 var serverRows = []statRow{
 	stat.Text("pid", func(*reading) any { return os.Getpid() }),
-	stat.Counter("uptime", "Seconds since the start.", "uptime_seconds", func(r *reading) any { return int64(r.now.Sub(r.e.started) / time.Second) }),
+	stat.Counter("uptime", "Uptime in seconds.", "uptime_seconds", func(r *reading) any { return int64(r.now.Sub(r.e.started) / time.Second) }),
 	stat.Gauge("time", "The server's clock, in Unix time.", "time_seconds", func(r *reading) any { return r.now.Unix() }),
-	stat.Gauge("version", "1, with the version that the server stands in for as a label.", "version version="+Version, func(*reading) any { return stat.Shown{Text: Version, Value: 1} }),
+	stat.Gauge("version", "Always 1, with the compatible memcached version as a label.", "version version="+Version, func(*reading) any { return stat.Shown{Text: Version, Value: 1} }),
 	stat.Text("libevent", func(*reading) any { return "none" }), // sockets are watched by the engine itself
 	stat.Text("cachesrv_version", func(*reading) any { return config.Version }),
 	stat.Text("pointer_size", func(*reading) any { return strconv.IntSize }),
-	stat.Counter("rusage_user", "CPU time of the process outside of the kernel.", "process_user_cpu_seconds_total", func(r *reading) any { return stat.Shown{Text: seconds(r.user), Value: r.user.Seconds()} }),
-	stat.Counter("rusage_system", "CPU time of the process in the kernel.", "process_system_cpu_seconds_total", func(r *reading) any { return stat.Shown{Text: seconds(r.system), Value: r.system.Seconds()} }),
-	stat.Gauge("max_connections", "Connections at most.", "", func(r *reading) any { return r.most }),
+	stat.Counter("rusage_user", "User CPU time of the process.", "process_user_cpu_seconds_total", func(r *reading) any { return stat.Shown{Text: seconds(r.user), Value: r.user.Seconds()} }),
+	stat.Counter("rusage_system", "System CPU time of the process.", "process_system_cpu_seconds_total", func(r *reading) any { return stat.Shown{Text: seconds(r.system), Value: r.system.Seconds()} }),
+	stat.Gauge("max_connections", "Connection limit.", "", func(r *reading) any { return r.most }),
 	stat.Gauge("curr_connections", "Connections.", "current_connections", func(r *reading) any { return r.conns }),
 	stat.Counter("total_connections", "Connections that were accepted.", "connections_total", func(r *reading) any { return r.net.Accepted }),
 	stat.Counter("rejected_connections", "Connections that were refused.", "connections_rejected_total", func(r *reading) any { return r.net.Rejected }),
-	stat.Counter("ssl_handshake_errors", "TLS handshakes that have failed.", "ssl_handshake_errors_total", func(r *reading) any {
+	stat.Counter("ssl_handshake_errors", "Failed TLS handshakes.", "ssl_handshake_errors_total", func(r *reading) any {
 		if r.e.certs.Load() == nil {
 			return nil
 		}
 		return r.net.HandshakesBad
 	}),
-	stat.Gauge("time_since_server_cert_refresh", "Seconds since the certificates of TLS were read.", "time_since_server_cert_refresh_seconds", func(r *reading) any {
+	stat.Gauge("time_since_server_cert_refresh", "Seconds since the TLS certificates were loaded.", "time_since_server_cert_refresh_seconds", func(r *reading) any {
 		certs := r.e.certs.Load()
 		if certs == nil {
 			return nil
@@ -119,7 +119,7 @@ var serverRows = []statRow{
 }
 
 // commandsHelp is that of commands_total, which several rows make.
-const commandsHelp = "Commands by what came of them."
+const commandsHelp = "Commands, by outcome."
 
 var countRows = []statRow{
 	count(cmdGet, "cmd_get", "Keys that were read.", "gets_total"),
@@ -133,8 +133,8 @@ var countRows = []statRow{
 	count(cmdMeta, "cmd_meta", "Meta commands.", "meta_commands_total"),
 	count(getHits, "get_hits", commandsHelp, "commands_total command=get status=hit"),
 	count(getMisses, "get_misses", commandsHelp, "commands_total command=get status=miss"),
-	count(getExpired, "get_expired", "Items that had expired when somebody asked for them.", "get_expired_total"),
-	count(getFlushed, "get_flushed", "Items that had been flushed when somebody asked for them.", "get_flushed_total"),
+	count(getExpired, "get_expired", "Requested items that had expired.", "get_expired_total"),
+	count(getFlushed, "get_flushed", "Requested items that had been flushed.", "get_flushed_total"),
 	count(deleteMisses, "delete_misses", commandsHelp, "commands_total command=delete status=miss"),
 	count(deleteHits, "delete_hits", commandsHelp, "commands_total command=delete status=hit"),
 	count(incrMisses, "incr_misses", commandsHelp, "commands_total command=incr status=miss"),
@@ -146,8 +146,8 @@ var countRows = []statRow{
 	count(casBadval, "cas_badval", commandsHelp, "commands_total command=cas status=badval"),
 	count(touchHits, "touch_hits", commandsHelp, "commands_total command=touch status=hit"),
 	count(touchMisses, "touch_misses", commandsHelp, "commands_total command=touch status=miss"),
-	count(storeTooLarge, "store_too_large", "Items refused for their size.", "item_too_large_total"),
-	count(storeNoMemory, "store_no_memory", "Items refused for want of memory.", "item_no_memory_total"),
+	count(storeTooLarge, "store_too_large", "Items rejected as too large.", "item_too_large_total"),
+	count(storeNoMemory, "store_no_memory", "Items rejected because memory ran out.", "item_no_memory_total"),
 	count(authCmds, "auth_cmds", "Authentications.", "auth_commands_total"),
 	count(authErrors, "auth_errors", "Failed authentications.", "auth_errors_total"),
 }
@@ -166,18 +166,18 @@ var trafficRows = []statRow{
 	}),
 	stat.Counter("bytes_read", "Bytes read from clients.", "read_bytes_total", func(r *reading) any { return r.net.BytesIn }),
 	stat.Counter("bytes_written", "Bytes sent to clients.", "written_bytes_total", func(r *reading) any { return r.net.BytesOut }),
-	stat.Gauge("limit_maxbytes", "Bytes that the store may take.", "limit_bytes", func(r *reading) any { return r.e.store.MaxMemory() }),
+	stat.Gauge("limit_maxbytes", "Memory limit of the store in bytes.", "limit_bytes", func(r *reading) any { return r.e.store.MaxMemory() }),
 	stat.Gauge("accepting_conns", "1 while connections are accepted.", "accepting_connections", func(*reading) any { return 1 }),
-	stat.Counter("listen_disabled_num", "Times that no connections were accepted.", "connections_listener_disabled_total", zero),
+	stat.Counter("listen_disabled_num", "Times that the server stopped accepting connections.", "connections_listener_disabled_total", zero),
 	stat.Text("time_in_listen_disabled_us", zero),
 	stat.Gauge("threads", "Network loops.", "", func(r *reading) any { return r.net.Loops }),
-	count(connYields, "conn_yields", "Times that a connection's requests waited for others.", "connections_yielded_total"),
+	count(connYields, "conn_yields", "Times that a connection yielded to other connections.", "connections_yielded_total"),
 }
 
 // storeRows are about what the store holds.
 var storeRows = []statRow{
 	stat.Text("hash_power_level", func(r *reading) any { return bits.Len64(uint64(r.memory.Tables/8)|1) - 1 }),
-	stat.Gauge("hash_bytes", "Bytes of the tables that find items.", "", func(r *reading) any { return r.memory.Tables }),
+	stat.Gauge("hash_bytes", "Bytes used by hash tables.", "", func(r *reading) any { return r.memory.Tables }),
 	stat.Text("hash_is_expanding", zero),
 	stat.Text("slab_reassign_rescues", zero),
 	stat.Text("slab_reassign_chunk_rescues", zero),
@@ -192,26 +192,26 @@ var storeRows = []statRow{
 	stat.Text("lru_maintainer_juggles", zero),
 	stat.Text("malloc_fails", zero),
 	stat.Text("log_worker_dropped", zero),
-	stat.Counter("log_worker_written", "Events for clients that watch.", "log_worker_written_total", func(r *reading) any { return r.e.watch.written.Load() }),
-	stat.Counter("log_watcher_skipped", "Events that clients that watch were too slow for.", "log_watcher_skipped_total", func(r *reading) any { return r.e.watch.skipped.Load() }),
-	stat.Counter("log_watcher_sent", "Events that were sent.", "log_watcher_sent_total", func(r *reading) any { return r.e.watch.sent.Load() }),
-	stat.Gauge("log_watchers", "Clients that watch.", "", func(r *reading) any { return len(*r.e.watch.list.Load()) }),
+	stat.Counter("log_worker_written", "Events generated for watchers.", "log_worker_written_total", func(r *reading) any { return r.e.watch.written.Load() }),
+	stat.Counter("log_watcher_skipped", "Events skipped because a watcher was too slow.", "log_watcher_skipped_total", func(r *reading) any { return r.e.watch.skipped.Load() }),
+	stat.Counter("log_watcher_sent", "Events sent to watchers.", "log_watcher_sent_total", func(r *reading) any { return r.e.watch.sent.Load() }),
+	stat.Gauge("log_watchers", "Connected watchers.", "", func(r *reading) any { return len(*r.e.watch.list.Load()) }),
 	stat.Text("unexpected_napi_ids", zero),
 	stat.Text("round_robin_fallback", zero),
 	stat.Gauge("bytes", "Bytes of items.", "current_bytes", func(r *reading) any { return r.memory.Items }),
 	stat.Gauge("curr_items", "Items.", "current_items", func(r *reading) any { return r.e.store.Len(0) }),
 	count(totalItems, "total_items", "Items that were stored.", "items_total"),
 	stat.Text("slab_global_page_pool", zero),
-	stat.Counter("expired_unfetched", "Items that expired before anybody read them.", "items_expired_unfetched_total", func(r *reading) any { return r.e.removals.sum(expiredUnread) }),
-	stat.Counter("evicted_unfetched", "Items that were evicted before anybody read them.", "items_evicted_unfetched_total", func(r *reading) any { return r.e.removals.sum(evictedUnread) }),
-	segment("evicted_active", "Items that were evicted though they had been read lately.", "items_evicted_active_total", evictedActive),
+	stat.Counter("expired_unfetched", "Items that expired without being fetched.", "items_expired_unfetched_total", func(r *reading) any { return r.e.removals.sum(expiredUnread) }),
+	stat.Counter("evicted_unfetched", "Items that were evicted without being fetched.", "items_evicted_unfetched_total", func(r *reading) any { return r.e.removals.sum(evictedUnread) }),
+	segment("evicted_active", "Items that were evicted although recently accessed.", "items_evicted_active_total", evictedActive),
 	stat.Counter("evictions", "Items that were evicted.", "items_evicted_total", func(r *reading) any { return r.store.Evicted }),
-	stat.Counter("reclaimed", "Items whose memory was taken since they had expired.", "items_reclaimed_total", func(r *reading) any { return r.store.ReclaimedExpired }),
-	stat.Counter("crawler_reclaimed", "Items that were removed since they had expired.", "lru_crawler_reclaimed_total", func(r *reading) any { return r.store.Expired }),
+	stat.Counter("reclaimed", "Expired items whose memory was reclaimed.", "items_reclaimed_total", func(r *reading) any { return r.store.ReclaimedExpired }),
+	stat.Counter("crawler_reclaimed", "Expired items that were removed.", "lru_crawler_reclaimed_total", func(r *reading) any { return r.store.Expired }),
 	stat.Text("crawler_items_checked", zero),
 	stat.Text("lrutail_reflocked", zero),
-	segment("moves_to_cold", "Items that were moved to the queue COLD.", "lru_crawler_moves_to_cold_total", movedToCold),
-	segment("moves_to_warm", "Items that were moved to the queue WARM.", "lru_crawler_moves_to_warm_total", movedToWarm),
+	segment("moves_to_cold", "Items moved to the COLD queue.", "lru_crawler_moves_to_cold_total", movedToCold),
+	segment("moves_to_warm", "Items moved to the WARM queue.", "lru_crawler_moves_to_warm_total", movedToWarm),
 	segment("moves_within_lru", "Items that were moved to the head of their queue.", "lru_crawler_moves_within_lru_total", movedWithin),
 	stat.Counter("direct_reclaims", "Times that a client's command had to wait for an eviction.", "direct_reclaims_total", zero),
 	stat.Text("lru_bumps_dropped", zero),
@@ -226,8 +226,8 @@ func segment(name, help, metric string, what segmentCount) statRow {
 
 var udpRows = []statRow{
 	datagrams("udp_received", "Datagrams that were received.", "udp_received_total", func(u *udpTally) int64 { return u.received.Load() }),
-	datagrams("udp_dropped", "Datagrams that were no request.", "udp_dropped_total", func(u *udpTally) int64 { return u.dropped.Load() }),
-	datagrams("udp_too_large", "Answers that were too long for UDP.", "udp_too_large_total", func(u *udpTally) int64 { return u.tooLarge.Load() }),
+	datagrams("udp_dropped", "Datagrams that were not valid requests.", "udp_dropped_total", func(u *udpTally) int64 { return u.dropped.Load() }),
+	datagrams("udp_too_large", "Responses that were too large for UDP.", "udp_too_large_total", func(u *udpTally) int64 { return u.tooLarge.Load() }),
 }
 
 // datagrams is a row of what there is only with a UDP port.
@@ -241,20 +241,20 @@ func datagrams(name, help, metric string, read func(u *udpTally) int64) statRow 
 }
 
 var replicationRows = []statRow{
-	stat.Gauge("replicas", "Servers that follow this one.", "", func(r *reading) any {
+	stat.Gauge("replicas", "Connected replicas.", "", func(r *reading) any {
 		if n := r.e.replicas.connected(); n > 0 {
 			return n
 		}
 		return nil
 	}),
 	stat.Text("replica_of", asReplica(func(r *replica) any { return r.primary })),
-	stat.Gauge("replica_link_up", "1 while the primary's changes come.", "", asReplica(func(r *replica) any {
+	stat.Gauge("replica_link_up", "1 while the replication link to the primary is up.", "", asReplica(func(r *replica) any {
 		if r.up.Load() {
 			return 1
 		}
 		return 0
 	})),
-	stat.Gauge("replica_offset", "How much of the primary's stream of changes is in the items.", "replica_offset_bytes", asReplica(func(r *replica) any { return r.log.End() })),
+	stat.Gauge("replica_offset", "Replication offset that this server has applied.", "replica_offset_bytes", asReplica(func(r *replica) any { return r.log.End() })),
 }
 
 var groupRows = []statRow{
@@ -266,7 +266,7 @@ var groupRows = []statRow{
 		}
 		return nil
 	})),
-	stat.Gauge("group_ready", "1 while this member does its part; otherwise group_status says why not.", "", inGroup(func(g *membership) any {
+	stat.Gauge("group_ready", "1 while this member is healthy; otherwise group_status gives the reason.", "", inGroup(func(g *membership) any {
 		if g.e.NotReady() == "" {
 			return 1
 		}
@@ -279,14 +279,14 @@ var groupRows = []statRow{
 		return nil
 	})),
 	stat.Text("group_primary", inGroup(func(g *membership) any { return *g.primary.Load() })),
-	stat.Gauge("group_term", "How many primaries the group has had, as far as this member knows.", "", inGroup(func(g *membership) any { return g.State().Term })),
+	stat.Gauge("group_term", "Number of primaries that the group has had, as known to this member.", "", inGroup(func(g *membership) any { return g.State().Term })),
 	stat.Gauge("group_takes_writes", "1 while this server is the primary of its group, and has a lease.", "", inGroup(func(g *membership) any {
 		if g.serves() {
 			return 1
 		}
 		return 0
 	})),
-	stat.Gauge("group_heirs", "Replicas that could take over.", "", inGroup(func(g *membership) any { return g.Heirs() })),
+	stat.Gauge("group_heirs", "Replicas that are failover candidates.", "", inGroup(func(g *membership) any { return g.Heirs() })),
 }
 
 // inGroup shows a row only on members of groups.

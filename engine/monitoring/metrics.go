@@ -49,7 +49,7 @@ func (c *collector) collect(to chan<- prometheus.Metric) {
 		}
 		m, err := metricOf(prometheus.NewDesc(c.of.Name+"_"+s.Name, s.Help, names, nil), &s, values)
 		if err != nil {
-			c.server.log.Error("a metric cannot be shown", "name", s.Name, "error", err)
+			c.server.log.Error("cannot export a metric", "name", s.Name, "error", err)
 			return
 		}
 		to <- m

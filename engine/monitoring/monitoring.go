@@ -65,7 +65,7 @@ func New(s Subject, log hclog.Logger) *Server {
 			say(w, http.StatusOK, "ok")
 			return
 		}
-		say(w, http.StatusServiceUnavailable, "the server takes up no work")
+		say(w, http.StatusServiceUnavailable, "the server is not processing requests")
 	})
 	routes.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
 		if instead := s.Waits(); instead != "" {
@@ -79,7 +79,7 @@ func New(s Subject, log hclog.Logger) *Server {
 		routes.Handle("GET /{$}", http.RedirectHandler(console.Base+"/", http.StatusSeeOther))
 	}
 	routes.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
-		say(w, http.StatusNotFound, "here are /metrics, /healthz and /readyz")
+		say(w, http.StatusNotFound, "available endpoints: /metrics, /healthz and /readyz")
 	})
 	server.http = &http.Server{
 		Handler:           admitted(s.Admits, routes),
@@ -102,7 +102,7 @@ func (s *Server) Listen(network, address string) error {
 	s.log.Info("Metrics and health over HTTP", "address", l.Addr().String())
 	engine.Go("monitoring", s.log, func() {
 		if err := s.http.Serve(netutil.LimitListener(l, connections)); !errors.Is(err, http.ErrServerClosed) {
-			s.log.Error("no more metrics and health over HTTP", "address", l.Addr().String(), "error", err)
+			s.log.Error("the HTTP listener for metrics and health stopped", "address", l.Addr().String(), "error", err)
 		}
 	})
 	return nil
@@ -136,7 +136,7 @@ func admitted(admits func(netip.Addr) bool, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		peer, err := netip.ParseAddrPort(r.RemoteAddr)
 		if err != nil || !admits(peer.Addr().Unmap()) {
-			say(w, http.StatusForbidden, "this address may not ask: allow-from does not name its network, or protected mode is on and no password is set, so that only this machine may.")
+			say(w, http.StatusForbidden, "access denied: this address is not in allow-from, or protected mode is on and no password is set, which allows only local clients.")
 			return
 		}
 		next.ServeHTTP(w, r)

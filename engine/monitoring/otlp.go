@@ -33,7 +33,7 @@ const pushTime = 10 * time.Second
 func (s *Server) Push(of Subject, to Collector) error {
 	u, err := url.Parse(to.Address)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return fmt.Errorf("%q is no address of a collector: want http://host:4318", config.RedactURL(to.Address))
+		return fmt.Errorf("%q is not a valid collector address: want http://host:4318", config.RedactURL(to.Address))
 	}
 	if u.Path == "" || u.Path == "/" {
 		u.Path = "/v1/metrics"
@@ -44,7 +44,7 @@ func (s *Server) Push(of Subject, to Collector) error {
 		Transport:     &http.Transport{MaxIdleConns: 1, IdleConnTimeout: 2 * max(to.Every, time.Second)},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
-	s.log.Info("Metrics by OTLP", "address", config.RedactURL(u.String()), "every", to.Every.String())
+	s.log.Info("Exporting metrics over OTLP", "address", config.RedactURL(u.String()), "every", to.Every.String())
 	engine.Go("otlp", s.log, p.run)
 	return nil
 }
@@ -71,9 +71,9 @@ func (p *pusher) run() {
 		err := p.push(p.server.ending)
 		switch {
 		case err != nil && !p.failing && p.server.ending.Err() == nil:
-			p.server.log.Warn("the collector of metrics does not take them", "error", err)
+			p.server.log.Warn("cannot export metrics to the OTLP collector", "error", err)
 		case err == nil && p.failing:
-			p.server.log.Info("the collector takes metrics again")
+			p.server.log.Info("metrics export to the OTLP collector resumed")
 		}
 		p.failing = err != nil
 	}

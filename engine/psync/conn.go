@@ -77,7 +77,7 @@ func (c *Conn) Received() int64 { return c.received.Load() }
 // Sent is explained at Heard.
 func (c *Conn) Sent() int64 { return c.sent.Load() }
 
-var errLongLine = errors.New("the primary's answer has no end: it does not speak this protocol")
+var errLongLine = errors.New("unterminated reply from the primary: it does not use the replication protocol")
 
 // line reads one line. Empty ones, with which a primary shows that it is there, are left out.
 func (c *Conn) line() (string, error) {

@@ -23,7 +23,7 @@ type Transfer struct {
 }
 
 // errCut is the end of a connection where there should be more.
-var errCut = errors.New("the connection ended in the middle of the data")
+var errCut = errors.New("the connection closed during the data transfer")
 
 // Transfer waits for the data that was promised, for as long as the primary shows that it is there.
 func (c *Conn) Transfer() (*Transfer, error) {

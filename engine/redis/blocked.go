@@ -301,7 +301,7 @@ func (c *client) serveOne(b *blocked) {
 	}
 	defer func() {
 		if a != nil { // a panic: the reply will never come
-			b.c.conn.Kill("a panic while it was served")
+			b.c.conn.Kill("panic while serving the blocked client")
 		}
 	}()
 	began, before := c.e.clock(), c.st.lookups()

@@ -21,25 +21,25 @@ func aclCommands() []*command {
 		return &command{name: name, arity: arity, flags: f, since: since, syntax: syntax, cost: cost, sum: sum, run: run}
 	}
 	get := sub("getuser", 3, own, "6.0.0", "username", "O(N), N being the number of the user's rules", "Shows a user.", cmdACLGETUSER)
-	get.past = []change{{"6.2.0", "Channels."}, {"7.0.0", "Selectors, and keys and channels as rules instead of lists."}}
-	set := sub("setuser", -3, own, "6.0.0", "username [rule...]", "O(N), N being the number of rules", "Makes or changes a user.", cmdACLSETUSER)
-	set.past = []change{{"6.2.0", "Channels."}, {"7.0.0", "Selectors, and reading and writing told apart."}, {"9.1.0", "Databases, as in Valkey."}}
-	log := sub("log", -2, own, "6.0.0", `[operation:<count:int | RESET>]`, "O(N), N being the number of entries shown", "Shows who was denied what lately.", cmdACLLOG)
-	log.past = []change{{"7.2.0", "Number and times of an entry."}}
-	return []*command{{name: "acl", arity: -2, group: "server", since: "6.0.0", cost: "That of the subcommand.", sum: "Commands about users and their rights.", subs: []*command{
+	get.past = []change{{"6.2.0", "Channels."}, {"7.0.0", "Selectors; keys and channels are returned as rules instead of lists."}}
+	set := sub("setuser", -3, own, "6.0.0", "username [rule...]", "O(N), N being the number of rules", "Creates or modifies a user.", cmdACLSETUSER)
+	set.past = []change{{"6.2.0", "Channels."}, {"7.0.0", "Selectors, and separate read and write key permissions."}, {"9.1.0", "Databases, as in Valkey."}}
+	log := sub("log", -2, own, "6.0.0", `[operation:<count:int | RESET>]`, "O(N), N being the number of entries shown", "Lists recent ACL denials.", cmdACLLOG)
+	log.past = []change{{"7.2.0", "The entry ID and timestamps."}}
+	return []*command{{name: "acl", arity: -2, group: "server", since: "6.0.0", cost: "Depends on the subcommand.", sum: "Commands for users and their permissions.", subs: []*command{
 		sub("cat", -2, open, "6.0.0", "[category:categoryname]", "O(1)", "Lists the categories, or the commands of one.", cmdACLCAT),
 		sub("deluser", -3, own, "6.0.0", "username...", "O(N), N being the number of connections", "Deletes users.", cmdACLDELUSER),
-		sub("dryrun", -4, own, "7.0.0", "username command [arg...]", "O(N), N being the number of keys", "Tells whether a user could run a command.", cmdACLDRYRUN),
-		sub("genpass", -2, open, "6.0.0", "[bits:int]", "O(1)", "Makes a password by chance.", cmdACLGENPASS),
+		sub("dryrun", -4, own, "7.0.0", "username command [arg...]", "O(N), N being the number of keys", "Checks whether a user may run a command.", cmdACLDRYRUN),
+		sub("genpass", -2, open, "6.0.0", "[bits:int]", "O(1)", "Generates a random password.", cmdACLGENPASS),
 		get,
 		sub("help", 2, loading|stale|free, "6.0.0", "", "O(1)", "Lists the subcommands.", cmdACLHELP),
-		sub("list", 2, own, "6.0.0", "", users, "Shows all users as lines of a file.", cmdACLLIST),
-		sub("load", 2, own, "6.0.0", "", users, "Reads the users from their file again.", cmdACLLOAD),
+		sub("list", 2, own, "6.0.0", "", users, "Lists all users in ACL file format.", cmdACLLIST),
+		sub("load", 2, own, "6.0.0", "", users, "Reloads the users from the ACL file.", cmdACLLOAD),
 		log,
-		sub("save", 2, own, "6.0.0", "", users, "Writes the users to their file.", cmdACLSAVE),
+		sub("save", 2, own, "6.0.0", "", users, "Saves the users to the ACL file.", cmdACLSAVE),
 		set,
 		sub("users", 2, own, "6.0.0", "", users, "Lists the users' names.", cmdACLUSERS),
-		sub("whoami", 2, open, "6.0.0", "", "O(1)", "Tells which user the connection is.", cmdACLWHOAMI),
+		sub("whoami", 2, open, "6.0.0", "", "O(1)", "Returns the connection's user name.", cmdACLWHOAMI),
 	}}}
 }
 
@@ -331,28 +331,28 @@ func (c *client) denial(e *acl.Entry, now time.Time) {
 // ACL HELP
 func cmdACLHELP(c *client) error {
 	c.help(strings.Split(`CAT [<category>]
-    Categories, or the commands of one.
+    List the categories, or the commands in one category.
 DELUSER <username> [<username> ...]
-    Delete users and end their connections.
+    Delete users and close their connections.
 DRYRUN <username> <command> [<arg> ...]
-    Tell whether the user could run the command, without running it.
+    Check whether the user may run the command, without running it.
 GETUSER <username>
-    All about a user.
+    Return the user's rules.
 GENPASS [<bits>]
-    A password by chance, of 256 bits if not told otherwise, in hexadecimal.
+    Generate a random hexadecimal password (default: 256 bits).
 LIST
-    All users as lines of a file.
+    List all users in ACL file format.
 LOAD
-    Read the users' file again: all of it, or nothing if it has a mistake.
+    Reload the ACL file. If it contains an error, nothing changes.
 LOG [<count> | RESET]
-    The latest of what was denied; or forget it.
+    Return or clear the log of recent denials.
 SAVE
-    Write the users' file.
+    Save the users to the ACL file.
 SETUSER <username> <attribute> [<attribute> ...]
-    Make a user or change it.
+    Create or modify a user.
 USERS
-    Names of all users.
+    List all user names.
 WHOAMI
-    Name of this connection's user.`, "\n")...)
+    Return the user name of this connection.`, "\n")...)
 	return nil
 }

@@ -14,14 +14,14 @@ import (
 func bitfieldRow() *command {
 	return &command{name: "bitfield", arity: -2, flags: write | denyoom, cats: catBitmap, run: cmdBITFIELD, grows: bitfieldGrowth,
 		keys:  []keySpec{{notes: "reads only unless there is a `SET` or `INCRBY`", access: rw | reads | updates | variable, first: 1, step: 1, exactly: bitfieldAccess}},
-		group: "bitmap", since: "3.2.0", cost: "O(1) for each operation", sum: "Reads, sets and increments integers of any width inside of a value.",
+		group: "bitmap", since: "3.2.0", cost: "O(1) for each operation", sum: "Reads, sets and increments integers of any width inside a value.",
 		syntax: `key:key0 [operation:<"GET" encoding_offset:{encoding offset:int} | write:{["OVERFLOW" wrap_sat_fail:<WRAP | SAT | FAIL>] ` +
 			`write_operation:<"SET" encoding_offset_value:{encoding offset:int value:int} | "INCRBY" encoding_offset_increment:{encoding offset:int increment:int}>}>...]`}
 }
 
 func bitfieldRORow() *command {
 	return &command{name: "bitfield_ro", arity: -2, flags: readonly | fast, cats: catBitmap, run: cmdBITFIELDRO, keys: oneKey(ro | reads),
-		group: "bitmap", since: "6.0.0", cost: "O(1) for each operation", sum: "Reads integers of any width inside of a value.",
+		group: "bitmap", since: "6.0.0", cost: "O(1) for each operation", sum: "Reads integers of any width inside a value.",
 		syntax: `key:key0 ["GET" encoding_offset:{encoding offset:int}+...]`}
 }
 

@@ -14,17 +14,17 @@ func bitmapCommands() []*command {
 	return []*command{
 		{name: "bitcount", arity: -2, flags: readonly, cats: catBitmap, keys: oneKey(ro | reads), run: cmdBITCOUNT,
 			past:  []change{{"7.0.0", "`BYTE` and `BIT`."}, {"8.0.0", "`start` without `end`."}},
-			group: "bitmap", since: "2.6.0", cost: "O(N), N being the length of the range", sum: "Counts the ones in a value.",
+			group: "bitmap", since: "2.6.0", cost: "O(N), N being the length of the range", sum: "Counts the set bits in a value.",
 			syntax: "key:key0 [index:{start:int [end-unit-block:{end:int [index_unit:<BYTE | BIT>]^7.0.0}]}]"},
 		{name: "bitpos", arity: -3, flags: readonly, cats: catBitmap, keys: oneKey(ro | reads), run: cmdBITPOS,
 			past:  []change{{"7.0.0", "`BYTE` and `BIT`."}},
-			group: "bitmap", since: "2.8.7", cost: "O(N), N being the length of the range", sum: "Finds the first one or the first zero in a value.",
+			group: "bitmap", since: "2.8.7", cost: "O(N), N being the length of the range", sum: "Finds the first set or clear bit in a value.",
 			syntax: "key:key0 bit:int [index:{start:int [end_index:{end:int [index_unit:<BYTE | BIT>]^7.0.0}]}]"},
 		{name: "getbit", arity: 3, flags: readonly | fast, cats: catBitmap, keys: oneKey(ro | reads), run: cmdGETBIT,
 			group: "bitmap", since: "2.2.0", syntax: "key:key0 offset:int", cost: "O(1)", sum: "Reads a bit of a value."},
 		{name: "setbit", arity: 4, flags: write | denyoom | brief, cats: catBitmap, keys: oneKey(rw | reads | updates), run: cmdSETBIT, grows: setbitGrowth,
 			group: "bitmap", since: "2.2.0", syntax: "key:key0 offset:int value:int", cost: "O(1) unless the value grows, then O(N), N being its length",
-			sum: "Sets or clears a bit of a value, padding it with zero bytes up to there, and returns what the bit was."},
+			sum: "Sets or clears a bit, zero-padding the value if needed, and returns the previous bit."},
 		bitopRow(), bitfieldRow(), bitfieldRORow(),
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 func blockCommands() []*command {
 	last := []keySpec{{access: rw | reads | deletes, first: 1, last: -2, step: 1}}
-	float := []change{{"6.0.0", "The timeout may have a fraction."}}
+	float := []change{{"6.0.0", "The timeout may be fractional."}}
 	pop := func(name, sum string, run func(*client) error) *command {
 		return &command{name: name, arity: -3, flags: write | blocking | brief, cats: catList, keys: last, run: run, ready: hasList,
 			group: "list", since: "2.0.0", syntax: "key:key0... timeout:double", past: float, cost: "O(N), N being the number of keys", sum: sum}
@@ -25,20 +25,20 @@ func blockCommands() []*command {
 	return []*command{
 		{name: "blmove", arity: 6, flags: write | denyoom | blocking, cats: catList, keys: fromTo(rw|reads|deletes, rw|inserts), run: cmdBLMOVE, ready: hasList,
 			group: "list", since: "6.2.0", syntax: "source:key0 destination:key1 wherefrom:<LEFT|RIGHT> whereto:<LEFT|RIGHT> timeout:double",
-			cost: "O(1)", sum: "Takes an element from one list and adds it to another, waiting for one if need be."},
+			cost: "O(1)", sum: "Moves an element from one list to another, blocking until one is available."},
 		{name: "blmpop", arity: -5, flags: write | blocking, cats: catList, keys: countedAt(2, rw|reads|deletes), run: cmdBLMPOP, ready: hasList,
 			group: "list", since: "7.0.0", syntax: `timeout:double numkeys:int key:key0... where:<LEFT|RIGHT> ["COUNT" count:int]`,
-			cost: "O(N+M), N being the number of keys, M the number of elements taken", sum: "Takes elements from the first of several lists that has any, waiting for some if need be."},
-		pop("blpop", "Takes the first element of the first of several lists that has any, waiting for one if need be.", cmdBLPOP),
-		pop("brpop", "Takes the last element of the first of several lists that has any, waiting for one if need be.", cmdBRPOP),
+			cost: "O(N+M), N being the number of keys, M the number of elements taken", sum: "Pops elements from the first non-empty list, blocking until one is available."},
+		pop("blpop", "Pops the first element of the first non-empty list, blocking until one is available.", cmdBLPOP),
+		pop("brpop", "Pops the last element of the first non-empty list, blocking until one is available.", cmdBRPOP),
 		{name: "brpoplpush", arity: 4, flags: write | denyoom | blocking, cats: catList, keys: fromTo(rw|reads|deletes, rw|inserts), run: cmdBRPOPLPUSH, ready: hasList,
 			group: "list", since: "2.2.0", syntax: "source:key0 destination:key1 timeout:double", past: float, gone: deprecation{"6.2.0", "`BLMOVE` with the `RIGHT` and `LEFT` arguments"},
-			cost: "O(1)", sum: "Takes the last element of one list and adds it at the start of another, waiting for one if need be."},
+			cost: "O(1)", sum: "Moves the last element of one list to the head of another, blocking until one is available."},
 		{name: "bzmpop", arity: -5, flags: write | blocking, cats: catSortedSet, keys: countedAt(2, rw|reads|deletes), run: cmdBZMPOP, ready: hasSorted,
 			group: "sorted-set", since: "7.0.0", syntax: `timeout:double numkeys:int key:key0... where:<MIN | MAX> ["COUNT" count:int]`,
-			cost: "O(K + M log N) for M of N members and K keys", sum: "Removes the members at one end of the first sorted set that there is, waiting for one if need be."},
-		zpop("bzpopmax", "Removes the member with the highest score of the first sorted set that there is, waiting for one if need be.", cmdBZPOPMAX),
-		zpop("bzpopmin", "Removes the member with the lowest score of the first sorted set that there is, waiting for one if need be.", cmdBZPOPMIN),
+			cost: "O(K + M log N) for M of N members and K keys", sum: "Pops the highest- or lowest-scoring members of the first non-empty sorted set, blocking until one is available."},
+		zpop("bzpopmax", "Pops the highest-scoring member of the first non-empty sorted set, blocking until one is available.", cmdBZPOPMAX),
+		zpop("bzpopmin", "Pops the lowest-scoring member of the first non-empty sorted set, blocking until one is available.", cmdBZPOPMIN),
 	}
 }
 

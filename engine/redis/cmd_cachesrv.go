@@ -8,14 +8,14 @@ import (
 )
 
 func cachesrvCommands() []*command {
-	return []*command{{name: "cachesrv", arity: -2, group: "server", since: "7.2.0", cost: "That of the subcommand.", sum: "Commands that only cachesrv has.", subs: []*command{
+	return []*command{{name: "cachesrv", arity: -2, group: "server", since: "7.2.0", cost: "Depends on the subcommand.", sum: "Commands specific to cachesrv.", subs: []*command{
 		{name: "top", arity: -2, flags: admin | noscript | noMulti | loading | stale, run: cmdCACHESRVTOP, since: "7.2.0",
 			syntax: `[section:<PREFIXES | BIGKEYS | HOTKEYS | TYPES>] ["COUNT" count:int]`, cost: "O(N) with up to 16,384 keys, else O(1)",
 			tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
-			sum:  "Tells what keys cost: memory by prefix and type, the largest keys, the most used ones."},
+			sum:  "Reports memory by prefix and type, the largest keys and the hottest keys."},
 		{name: "advise", arity: 2, flags: admin | noscript | loading | stale | free, run: cmdCACHESRVADVISE, since: "7.2.0", cost: "O(1)",
 			tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
-			sum:  "Tells what the hit rate would be with half and double the memory, and with other policies."},
+			sum:  "Estimates the hit rate with half and double the memory, and with other policies."},
 		{name: "help", arity: 2, flags: loading | stale | free, since: "7.2.0", cost: "O(1)", sum: "Lists the subcommands.", run: cmdCACHESRVHELP},
 	}}}
 }
@@ -82,8 +82,8 @@ func cmdCACHESRVADVISE(c *client) error {
 // CACHESRV HELP
 func cmdCACHESRVHELP(c *client) error {
 	c.help(
-		"ADVISE", "    What the hit rate would be with half and double the memory, and with other policies.",
-		"TOP [PREFIXES|BIGKEYS|HOTKEYS|TYPES] [COUNT <count>]", "    What keys cost, <count> lines of each section (10 if not given). A line with # says what",
-		"    the section is made from. In the others the name comes last, and goes on to the end.")
+		"ADVISE", "    Estimate the hit rate with half and double the memory, and with other policies.",
+		"TOP [PREFIXES|BIGKEYS|HOTKEYS|TYPES] [COUNT <count>]", "    Report memory use and hot keys, <count> lines per section (default: 10). A line with # describes",
+		"    the section's source data. In other lines the name comes last and extends to the end of the line.")
 	return nil
 }

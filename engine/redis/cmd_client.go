@@ -18,37 +18,37 @@ func clientCommands() []*command {
 	}
 	list := sub("list", -2, kill, "2.4.0", `["TYPE" normal_master_replica_pubsub:<NORMAL | MASTER | REPLICA | PUBSUB>]^5.0.0 ["ID" id:{client-id:int...}]^6.2.0 `+
 		`["USER" username]^8.1.0 ["ADDR" ip:port]^8.1.0 ["LADDR" ip:port]^8.1.0 ["SKIPME" yes/no]^8.1.0 ["MAXAGE" maxage:int]^8.1.0 `+strings.Join(laterFilters(), " "),
-		"Describes the connections, one a line.", cmdCLIENTLIST)
+		"Lists the connections, one per line.", cmdCLIENTLIST)
 	list.tips, list.cost = []string{"nondeterministic_output"}, "O(N), N being the number of connections"
 	list.past = []change{{"2.8.12", "The field `id`."}, {"5.0.0", "The filter `TYPE`."}, {"6.0.0", "The field `user`."},
 		{"6.2.0", "The fields `argv-mem`, `tot-mem`, `laddr` and `redir`, and the filter `ID`."},
 		{"7.0.0", "The fields `resp`, `multi-mem`, `rbs` and `rbp`."}, {"7.0.3", "The field `ssub`."}, {"7.2.0", "The fields `lib-name` and `lib-ver`."},
 		{"8.1.0", "The filters `USER`, `ADDR`, `LADDR`, `SKIPME` and `MAXAGE`, as in Valkey."}, {"9.0.0", "All other filters, as in Valkey."}}
-	info := sub("info", 2, plain, "6.2.0", "", "Describes the own connection.", cmdCLIENTINFO)
+	info := sub("info", 2, plain, "6.2.0", "", "Returns information about the current connection.", cmdCLIENTINFO)
 	info.tips = []string{"nondeterministic_output"}
 	end := sub("kill", -3, kill, "2.4.0", `filter:<ip:port!2.8.12 | new-format:<["ID" client-id:int]^2.8.12 | `+
 		`["TYPE" normal_master_slave_pubsub:<NORMAL | MASTER^3.2.0 | SLAVE | REPLICA^5.0.0 | PUBSUB>]^2.8.12 | ["USER" username] | `+
-		`["ADDR" ip:port] | ["LADDR" ip:port]^6.2.0 | ["SKIPME" yes/no] | ["MAXAGE" maxage:int]^7.4.0 | `+strings.Join(laterFilters(), " | ")+`>...>`, "Ends connections.", cmdCLIENTKILL)
+		`["ADDR" ip:port] | ["LADDR" ip:port]^6.2.0 | ["SKIPME" yes/no] | ["MAXAGE" maxage:int]^7.4.0 | `+strings.Join(laterFilters(), " | ")+`>...>`, "Closes connections.", cmdCLIENTKILL)
 	end.cost = "O(N), N being the number of connections"
 	end.past = []change{{"2.8.12", "Filters."}, {"2.8.12", "`ID`."}, {"3.2.0", "`TYPE` `master`."}, {"5.0.0", "`TYPE` `replica`, of which `slave` is the old name."}, {"6.2.0", "`LADDR`."}, {"7.4.0", "`MAXAGE`."},
-		{"8.1.0", "Several numbers behind `ID`, as in Valkey."}, {"9.0.0", "All other filters, as in Valkey."}}
-	pause := sub("pause", -3, kill&^free, "2.9.50", "timeout:int [mode:<WRITE | ALL>]^6.2.0", "Lets clients wait for some time before their commands run.", cmdCLIENTPAUSE)
+		{"8.1.0", "Multiple IDs after `ID`, as in Valkey."}, {"9.0.0", "All other filters, as in Valkey."}}
+	pause := sub("pause", -3, kill&^free, "2.9.50", "timeout:int [mode:<WRITE | ALL>]^6.2.0", "Pauses client commands for a given time.", cmdCLIENTPAUSE)
 	pause.past = []change{{"6.2.0", "`WRITE` and `ALL`."}}
-	unpause := sub("unpause", 2, kill, "6.2.0", "", "Ends the wait that CLIENT PAUSE began.", cmdCLIENTUNPAUSE)
-	unpause.cost = "O(N), N being the number of clients that wait"
-	setinfo := sub("setinfo", 4, plain, "7.2.0", `attr:<"LIB-NAME" libname | "LIB-VER" libver>`, "Tells the server about the client's library.", cmdCLIENTSETINFO)
+	unpause := sub("unpause", 2, kill, "6.2.0", "", "Resumes clients paused by CLIENT PAUSE.", cmdCLIENTUNPAUSE)
+	unpause.cost = "O(N), N being the number of paused clients"
+	setinfo := sub("setinfo", 4, plain, "7.2.0", `attr:<"LIB-NAME" libname | "LIB-VER" libver>`, "Sets the name or version of the client library.", cmdCLIENTSETINFO)
 	setinfo.tips = []string{"request_policy:all_nodes", "response_policy:all_succeeded"}
-	return []*command{{name: "client", arity: -2, group: "connection", since: "2.4.0", cost: "That of the subcommand.", sum: "Commands about connections.", subs: append(trackingSubcommands(),
-		sub("capa", -3, plain|allowBusy, "8.0.0", "capability...", "Tells the server what the client can do: `redirect` has a replica send it to the primary; as in Valkey.", cmdCLIENTCAPA),
-		sub("import-source", 3, plain, "8.1.0", "enabled:<ON | OFF>", "Lets the connection see keys that are due while `import-mode` is on; as in Valkey.", cmdCLIENTIMPORTSOURCE),
-		sub("getname", 2, plain, "2.6.9", "", "Tells the connection's name.", cmdCLIENTGETNAME),
-		sub("id", 2, plain, "5.0.0", "", "Tells the connection's number.", cmdCLIENTID),
+	return []*command{{name: "client", arity: -2, group: "connection", since: "2.4.0", cost: "Depends on the subcommand.", sum: "Commands for connections.", subs: append(trackingSubcommands(),
+		sub("capa", -3, plain|allowBusy, "8.0.0", "capability...", "Declares client capabilities: with `redirect`, a replica redirects the client to the primary; as in Valkey.", cmdCLIENTCAPA),
+		sub("import-source", 3, plain, "8.1.0", "enabled:<ON | OFF>", "Makes expired keys visible to the connection while `import-mode` is on; as in Valkey.", cmdCLIENTIMPORTSOURCE),
+		sub("getname", 2, plain, "2.6.9", "", "Returns the connection's name.", cmdCLIENTGETNAME),
+		sub("id", 2, plain, "5.0.0", "", "Returns the connection's ID.", cmdCLIENTID),
 		info, end, list,
-		sub("no-evict", 3, kill, "7.0.0", "enabled:<ON | OFF>", "Exempts the connection from being closed for its use of memory.", cmdCLIENTNOEVICT),
-		sub("no-touch", 3, plain, "7.2.0", "enabled:<ON | OFF>", "Lets the connection's commands not count as use of their keys.", cmdCLIENTNOTOUCH),
+		sub("no-evict", 3, kill, "7.0.0", "enabled:<ON | OFF>", "Exempts the connection from client eviction.", cmdCLIENTNOEVICT),
+		sub("no-touch", 3, plain, "7.2.0", "enabled:<ON | OFF>", "Stops the connection's commands from updating the LRU/LFU data of keys.", cmdCLIENTNOTOUCH),
 		sub("reply", 3, plain, "3.2.0", "on_off_skip:<ON | OFF | SKIP>", "Turns replies on or off.", cmdCLIENTREPLY),
 		setinfo,
-		sub("setname", 3, plain, "2.6.9", "connection-name", "Gives the connection a name.", cmdCLIENTSETNAME),
+		sub("setname", 3, plain, "2.6.9", "connection-name", "Sets the connection's name.", cmdCLIENTSETNAME),
 		unblockRow(),
 		pause, unpause,
 		sub("help", 2, loading|stale|free, "5.0.0", "", "Lists the subcommands.", cmdCLIENTHELP),
@@ -188,38 +188,38 @@ func cmdCLIENTUNPAUSE(c *client) error {
 // CLIENT HELP
 func cmdCLIENTHELP(c *client) error {
 	c.help(
-		"CAPA <option> [options...]", "    Say what this client can do. REDIRECT: it follows -REDIRECT from a replica to the primary.",
-		"IMPORT-SOURCE (ON|OFF)", "    See keys that are due, while import-mode is on.",
-		"CACHING (YES|NO)", "    Say about the next command's keys whether they are tracked, in the modes OPTIN and OPTOUT.",
-		"GETREDIR", "    Number of the connection that gets the invalidations of this one.",
-		"GETNAME", "    Name of this connection.",
-		"ID", "    Number of this connection.",
-		"INFO", "    Description of this connection.",
-		"KILL <ip:port>", "    End the connection from <ip:port>.",
-		"KILL <option> <value> [<option> <value> [...]]", "    End the connections that all options match:",
-		"    * ADDR (<ip:port>|<unixsocket>:0)", "      Address of the peer.",
-		"    * LADDR (<ip:port>|<unixsocket>:0)", "      Address that the peer connected to.",
-		"    * ID <number> [...]", "      Numbers of connections.",
-		"    * MAXAGE <seconds>", "      Older than that, or as old.",
-		"    * TYPE (NORMAL|MASTER|REPLICA|PUBSUB)", "      Kind of client.",
-		"    * USER <username>", "      User of the connection.",
-		"    * IP <address>, DB <number>, NAME <name>, LIB-NAME <name>, LIB-VER <version>", "      As CLIENT LIST shows them.",
-		"    * FLAGS <letters>, CAPA <letters>", "      Having all of these letters.",
-		"    * IDLE <seconds>", "      Idle for that long, or longer.",
-		"    * SKIPME (YES|NO)", "      Spare this connection (the default) or not.",
-		"    All but IDLE, MAXAGE and SKIPME may have NOT- in front.",
-		"LIST [options ...]", "    Descriptions of connections, of all or of those that the options of KILL match.",
-		"UNPAUSE", "    End the wait that PAUSE began.",
-		"PAUSE <timeout> [WRITE|ALL]", "    Let all requests, or those that change data, wait for <timeout> milliseconds.",
-		"REPLY (ON|OFF|SKIP)", "    Send replies, none, or all but the next.",
-		"SETNAME <name>", "    Name this connection.",
-		"SETINFO <option> <value>", "    Tell which library this client uses:",
+		"CAPA <option> [options...]", "    Declare a client capability. REDIRECT: the client follows -REDIRECT from a replica to the primary.",
+		"IMPORT-SOURCE (ON|OFF)", "    Make expired keys visible to this connection while import-mode is on.",
+		"CACHING (YES|NO)", "    Enable or disable tracking of the next command's keys in the OPTIN and OPTOUT modes.",
+		"GETREDIR", "    Return the ID of the client that receives this connection's invalidations.",
+		"GETNAME", "    Return the name of this connection.",
+		"ID", "    Return the ID of this connection.",
+		"INFO", "    Return information about this connection.",
+		"KILL <ip:port>", "    Close the connection from <ip:port>.",
+		"KILL <option> <value> [<option> <value> [...]]", "    Close the connections that match all filters:",
+		"    * ADDR (<ip:port>|<unixsocket>:0)", "      Remote address.",
+		"    * LADDR (<ip:port>|<unixsocket>:0)", "      Local address.",
+		"    * ID <number> [...]", "      Client IDs.",
+		"    * MAXAGE <seconds>", "      Minimum connection age.",
+		"    * TYPE (NORMAL|MASTER|REPLICA|PUBSUB)", "      Client type.",
+		"    * USER <username>", "      Authenticated user.",
+		"    * IP <address>, DB <number>, NAME <name>, LIB-NAME <name>, LIB-VER <version>", "      Values as shown by CLIENT LIST.",
+		"    * FLAGS <letters>, CAPA <letters>", "      All of these letters must be present.",
+		"    * IDLE <seconds>", "      Minimum idle time.",
+		"    * SKIPME (YES|NO)", "      Whether to skip this connection (default: yes).",
+		"    All filters except IDLE, MAXAGE and SKIPME can be negated with the prefix NOT-.",
+		"LIST [options ...]", "    List all connections, or those that match the filters of KILL.",
+		"UNPAUSE", "    Resume clients paused by PAUSE.",
+		"PAUSE <timeout> [WRITE|ALL]", "    Pause all commands, or only writes, for <timeout> milliseconds.",
+		"REPLY (ON|OFF|SKIP)", "    Enable replies, disable them, or skip the next one.",
+		"SETNAME <name>", "    Set the name of this connection.",
+		"SETINFO <option> <value>", "    Set information about the client library:",
 		"    * LIB-NAME", "      Its name.",
 		"    * LIB-VER", "      Its version.",
-		"UNBLOCK <clientid> [TIMEOUT|ERROR]", "    Let a blocked client go on, as after its timeout or with an error.",
-		"TRACKING (ON|OFF) [REDIRECT <id>] [BCAST] [PREFIX <prefix> [...]]", "         [OPTIN] [OPTOUT] [NOLOOP]", "    Tell this connection, or another, about changes of keys that it has read.",
-		"TRACKINGINFO", "    What TRACKING is set to.",
-		"NO-EVICT (ON|OFF)", "    Keep this connection when memory for clients runs out.",
-		"NO-TOUCH (ON|OFF)", "    Do not count this connection's commands as use of their keys.")
+		"UNBLOCK <clientid> [TIMEOUT|ERROR]", "    Unblock a blocked client, as if it had timed out or with an error.",
+		"TRACKING (ON|OFF) [REDIRECT <id>] [BCAST] [PREFIX <prefix> [...]]", "         [OPTIN] [OPTOUT] [NOLOOP]", "    Send invalidations for keys that this connection has read, to it or to another connection.",
+		"TRACKINGINFO", "    Return the tracking settings of this connection.",
+		"NO-EVICT (ON|OFF)", "    Exempt this connection from client eviction.",
+		"NO-TOUCH (ON|OFF)", "    Do not update the LRU/LFU data of keys that this connection accesses.")
 	return nil
 }

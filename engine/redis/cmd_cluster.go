@@ -17,39 +17,39 @@ func clusterCommands() []*command {
 	varies := func(cmd *command) *command { cmd.tips = []string{"nondeterministic_output"}; return cmd }
 	replaced := func(cmd *command, since, instead string) *command { cmd.gone = deprecation{since, instead}; return cmd }
 	const nodes, slots = "O(N), N being the number of nodes", "O(N), N being the number of slots"
-	meet := sub("meet", -4, alter, "3.0.0", "ip port:int [cluster_bus_port:int]^4.0.0", "O(1)", "Makes a node of another server known.")
-	meet.past = []change{{"4.0.0", "The port of the cluster's bus."}}
+	meet := sub("meet", -4, alter, "3.0.0", "ip port:int [cluster_bus_port:int]^4.0.0", "O(1)", "Connects this node to another node.")
+	meet.past = []change{{"4.0.0", "The cluster bus port."}}
 	slotsRow := replaced(varies(sub("slots", 2, plain, "3.0.0", "", nodes, "Lists which node serves which slots.")), "7.0.0", "`CLUSTER SHARDS`")
-	slotsRow.past = []change{{"4.0.0", "The nodes' ids."}, {"7.0.0", "More about the nodes' addresses."}}
+	slotsRow.past = []change{{"4.0.0", "Node IDs."}, {"7.0.0", "Additional network metadata of the nodes."}}
 	replicate := sub("replicate", -3, alter, "3.0.0", "args:<node-id | no-one:{NO ONE}^9.0.0>", "O(1)", "Makes this node a replica of another, or an empty master.")
 	replicate.past = []change{{"9.0.0", "`NO ONE`."}}
-	setslot := sub("setslot", -4, alter, "3.0.0", `slot:int subcommand:<"IMPORTING" node-id | "MIGRATING" node-id | "NODE" node-id | STABLE> ["TIMEOUT" timeout:int]^8.0.0`, "O(1)", "Gives a slot to a node, or moves it.")
+	setslot := sub("setslot", -4, alter, "3.0.0", `slot:int subcommand:<"IMPORTING" node-id | "MIGRATING" node-id | "NODE" node-id | STABLE> ["TIMEOUT" timeout:int]^8.0.0`, "O(1)", "Assigns a slot to a node, or sets its migration state.")
 	setslot.past = []change{{"8.0.0", "`TIMEOUT`, as in Valkey."}}
 	subs := []*command{
-		sub("addslots", -3, alter, "3.0.0", "slot:int...", slots, "Gives slots to this node."),
-		sub("addslotsrange", -4, alter, "7.0.0", "start-slot_end-slot:{start-slot:int end-slot:int}...", slots, "Gives ranges of slots to this node."),
-		varies(sub("bumpepoch", 2, alter, "3.0.0", "", "O(1)", "Raises the configuration's epoch.")),
-		varies(sub("count-failure-reports", 3, admin|plain, "3.0.0", "node-id", "O(N), N being the number of reports", "Counts who reports a node as failed.")),
+		sub("addslots", -3, alter, "3.0.0", "slot:int...", slots, "Assigns slots to this node."),
+		sub("addslotsrange", -4, alter, "7.0.0", "start-slot_end-slot:{start-slot:int end-slot:int}...", slots, "Assigns slot ranges to this node."),
+		varies(sub("bumpepoch", 2, alter, "3.0.0", "", "O(1)", "Increments the configuration epoch.")),
+		varies(sub("count-failure-reports", 3, admin|plain, "3.0.0", "node-id", "O(N), N being the number of reports", "Counts the failure reports for a node.")),
 		answers(sub("countkeysinslot", 3, plain, "3.0.0", "slot:int", "O(1)", "Counts the keys of a slot."), cmdCLUSTERCOUNTKEYSINSLOT),
-		sub("delslots", -3, alter, "3.0.0", "slot:int...", slots, "Takes slots from this node."),
-		sub("delslotsrange", -4, alter, "7.0.0", "start-slot_end-slot:{start-slot:int end-slot:int}...", slots, "Takes ranges of slots from this node."),
-		sub("failover", -2, alter, "3.0.0", "[options:<FORCE | TAKEOVER>]", "O(1)", "Lets a replica take its master's place."),
-		sub("flushslots", 2, alter, "3.0.0", "", "O(1)", "Takes all slots from this node."),
-		sub("forget", 3, alter, "3.0.0", "node-id", "O(1)", "Removes a node from those known."),
-		varies(answers(sub("getkeysinslot", 4, stale, "3.0.0", "slot:int count:int", "O(N), N being the number of keys asked for", "Names keys of a slot."), cmdCLUSTERGETKEYSINSLOT)),
+		sub("delslots", -3, alter, "3.0.0", "slot:int...", slots, "Unassigns slots from this node."),
+		sub("delslotsrange", -4, alter, "7.0.0", "start-slot_end-slot:{start-slot:int end-slot:int}...", slots, "Unassigns slot ranges from this node."),
+		sub("failover", -2, alter, "3.0.0", "[options:<FORCE | TAKEOVER>]", "O(1)", "Promotes a replica to replace its master."),
+		sub("flushslots", 2, alter, "3.0.0", "", "O(1)", "Unassigns all slots from this node."),
+		sub("forget", 3, alter, "3.0.0", "node-id", "O(1)", "Removes a node from the node table."),
+		varies(answers(sub("getkeysinslot", 4, stale, "3.0.0", "slot:int count:int", "O(N), N being the number of keys asked for", "Lists keys in a slot."), cmdCLUSTERGETKEYSINSLOT)),
 		sub("help", 2, loading|plain, "5.0.0", "", "O(1)", "Lists the subcommands."),
-		varies(sub("info", 2, plain, "3.0.0", "", "O(1)", "Tells about the cluster's state.")),
-		answers(sub("keyslot", 3, plain, "3.0.0", "key", "O(N), N being the length of the key", "Tells the slot of a key."), cmdCLUSTERKEYSLOT),
+		varies(sub("info", 2, plain, "3.0.0", "", "O(1)", "Returns the state of the cluster.")),
+		answers(sub("keyslot", 3, plain, "3.0.0", "key", "O(N), N being the length of the key", "Returns the slot of a key."), cmdCLUSTERKEYSLOT),
 		varies(sub("links", 2, plain, "7.0.0", "", nodes, "Lists the connections to other nodes.")),
 		meet,
-		sub("myid", 2, plain, "3.0.0", "", "O(1)", "Tells this node's id."),
-		sub("myshardid", 2, plain, "7.2.0", "", "O(1)", "Tells the id of this node's shard."),
+		sub("myid", 2, plain, "3.0.0", "", "O(1)", "Returns this node's ID."),
+		sub("myshardid", 2, plain, "7.2.0", "", "O(1)", "Returns the ID of this node's shard."),
 		varies(sub("nodes", 2, plain, "3.0.0", "", nodes, "Describes the nodes.")),
 		varies(sub("replicas", 3, admin|plain, "5.0.0", "node-id", nodes, "Lists a node's replicas.")),
 		replicate,
-		sub("reset", -2, admin|noscript|plain, "3.0.0", "[hard_soft:<HARD | SOFT>]", nodes, "Makes this node forget its cluster."),
+		sub("reset", -2, admin|noscript|plain, "3.0.0", "[hard_soft:<HARD | SOFT>]", nodes, "Resets this node's cluster state."),
 		sub("saveconfig", 2, alter, "3.0.0", "", "O(1)", "Writes the cluster's configuration to disk."),
-		sub("set-config-epoch", 3, alter, "3.0.0", "config-epoch:int", "O(1)", "Sets the epoch of a fresh node."),
+		sub("set-config-epoch", 3, alter, "3.0.0", "config-epoch:int", "O(1)", "Sets the configuration epoch of a new node."),
 		setslot,
 		varies(sub("shards", 2, plain, "7.0.0", "", nodes, "Lists shards with their slots and nodes.")),
 		replaced(varies(sub("slaves", 3, admin|plain, "3.0.0", "node-id", nodes, "Lists a node's replicas.")), "5.0.0", "`CLUSTER REPLICAS`"),
@@ -62,13 +62,13 @@ func clusterCommands() []*command {
 		return &command{name: name, arity: 1, flags: f | fast | free, cats: catConnection, group: "cluster", since: "3.0.0", cost: "O(1)", sum: sum, run: inCluster(clusterHandlers[name])}
 	}
 	return []*command{
-		{name: "cluster", arity: -2, group: "cluster", since: "3.0.0", cost: "That of the subcommand.", sum: "Commands of cluster mode.", subs: subs},
+		{name: "cluster", arity: -2, group: "cluster", since: "3.0.0", cost: "Depends on the subcommand.", sum: "Commands of cluster mode.", subs: subs},
 		{name: "clusterscan", arity: -2, flags: readonly, cats: catKeyspace, keys: oneKey(notKey), tips: []string{"nondeterministic_output", "request_policy:special", "response_policy:special"},
 			group: "cluster", since: "9.1.0", syntax: `cursor ["MATCH" pattern:pattern] ["COUNT" count:int] ["TYPE" type] ["SLOT" slot:int]`,
-			cost: "O(1) a call, O(N) for the N keys of the cluster in all", sum: "Walks over the keys of the cluster, a few at each call.", run: inCluster(cmdCLUSTERSCAN)},
-		one("asking", 0, "Announces that the next request follows a redirection."),
-		one("readonly", loading|stale, "Lets a replica answer reading requests of this connection."),
-		one("readwrite", loading|stale, "Ends what READONLY began."),
+			cost: "O(1) per call, O(N) for a full iteration over the cluster's N keys", sum: "Incrementally iterates over the keys of the cluster.", run: inCluster(cmdCLUSTERSCAN)},
+		one("asking", 0, "Indicates that the next command follows an ASK redirection."),
+		one("readonly", loading|stale, "Enables reads from a replica for this connection."),
+		one("readwrite", loading|stale, "Disables reads from a replica for this connection."),
 	}
 }
 
@@ -179,7 +179,7 @@ func cmdCLUSTERFLUSHSLOT(c *client) error {
 		return err
 	}
 	if !c.tx.Replays() && c.e.moves.arrives(slot) {
-		return errorf("ERR Slot %d is on its way to this node", slot)
+		return errorf("ERR Slot %d is being migrated to this node", slot)
 	}
 	err = c.alone(func() {
 		for db := range c.e.store.Databases() {

@@ -17,10 +17,10 @@ import (
 )
 
 var (
-	errJoining      error = replyError("ERR This node is in no cluster at the moment: it is joining one, or was forgotten")
+	errJoining      error = replyError("ERR This node is not in a cluster: it is joining one, or was removed with CLUSTER FORGET")
 	errBadSlot      error = replyError("ERR Invalid or out of range slot")
 	errOnlyMasters  error = replyError("ERR Please use SETSLOT only with masters.")
-	errReplicaSlots error = replyError("ERR This node is a replica: slots are given to its master")
+	errReplicaSlots error = replyError("ERR This node is a replica: assign slots to its master")
 	errSetslot      error = replyError("ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP")
 	errSelfReplica  error = replyError("ERR Can't replicate myself")
 	errOfReplica    error = replyError("ERR I can only replicate a master, not a replica.")
@@ -311,7 +311,7 @@ func cmdCLUSTERMEET(c *client) error {
 	return c.alter(func() error {
 		err := c.e.cluster.meet(host, int(control))
 		if errors.Is(err, errNotThere) { // tools take an error for the end of it, and the original does not wait at all
-			c.e.log.Warn("CLUSTER MEET: the other node has not joined yet; this one goes on trying", "node", host, "port", port)
+			c.e.log.Warn("CLUSTER MEET: the other node has not joined yet; retrying in the background", "node", host, "port", port)
 			return nil
 		}
 		return err

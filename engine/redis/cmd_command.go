@@ -21,14 +21,14 @@ func commandCommands() []*command {
 	info := sub("info", -2, "2.8.13", "[command-name...]", "O(N), N being the number of commands asked for", "Describes commands.", cmdCOMMANDINFO)
 	info.past = []change{{"7.0.0", "Without a name: all commands."}}
 	list := sub("list", -2, "7.0.0", `["FILTERBY" filterby:<"MODULE" module-name | "ACLCAT" category | "PATTERN" pattern:pattern>]`,
-		"O(N), N being the number of commands", "Names commands.", cmdCOMMANDLIST)
+		"O(N), N being the number of commands", "Lists command names.", cmdCOMMANDLIST)
 	docs.tips, info.tips, list.tips = order, order, order
 	return []*command{{name: "command", arity: -1, flags: f, cats: catConnection, tips: order, group: "server", since: "2.8.13", run: cmdCOMMAND,
 		cost: "O(N), N being the number of commands", sum: "Describes all commands.", subs: []*command{
 			sub("count", 2, "2.8.13", "", "O(1)", "Counts the commands.", cmdCOMMANDCOUNT),
 			docs,
-			sub("getkeys", -4, "2.8.13", "", "O(N), N being the number of arguments", "Finds the keys in a command line.", cmdCOMMANDGETKEYS),
-			sub("getkeysandflags", -4, "7.0.0", "", "O(N), N being the number of arguments", "Finds the keys in a command line and what is done with them.", cmdCOMMANDGETKEYSANDFLAGS),
+			sub("getkeys", -4, "2.8.13", "", "O(N), N being the number of arguments", "Extracts the keys from a command.", cmdCOMMANDGETKEYS),
+			sub("getkeysandflags", -4, "7.0.0", "", "O(N), N being the number of arguments", "Extracts the keys and their access flags from a command.", cmdCOMMANDGETKEYSANDFLAGS),
 			sub("help", 2, "5.0.0", "", "O(1)", "Lists the subcommands.", cmdCOMMANDHELP),
 			info, list,
 		}}}
@@ -386,11 +386,11 @@ func cmdCOMMANDHELP(c *client) error {
 	c.help(
 		"(no subcommand)", "    Describe all commands.",
 		"COUNT", "    Number of commands.",
-		"LIST", "    Names of commands; with FILTERBY (MODULE <name>|ACLCAT <category>|PATTERN <pattern>) of some.",
-		"INFO [<command-name> ...]", "    Descriptions of these commands, or of all.",
-		"DOCS [<command-name> ...]", "    Documentation of these commands, or of all.",
-		"GETKEYS <full-command>", "    Keys in a command line.",
-		"GETKEYSANDFLAGS <full-command>", "    Keys in a command line and what is done with them.")
+		"LIST", "    List command names, optionally with FILTERBY (MODULE <name>|ACLCAT <category>|PATTERN <pattern>).",
+		"INFO [<command-name> ...]", "    Return details of the given commands (default: all).",
+		"DOCS [<command-name> ...]", "    Return documentation of the given commands (default: all).",
+		"GETKEYS <full-command>", "    Extract the keys from a command.",
+		"GETKEYSANDFLAGS <full-command>", "    Extract the keys and their access flags from a command.")
 	return nil
 }
 

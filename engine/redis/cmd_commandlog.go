@@ -41,11 +41,11 @@ func (s *sizes) note(c *client, cmd *command, request, reply int) {
 
 func commandlogCommands() []*command {
 	const all, of = "request_policy:all_nodes", "type:<SLOW | LARGE-REQUEST | LARGE-REPLY>"
-	return []*command{{name: "commandlog", arity: -2, group: "server", since: "8.1.0", cost: "That of the subcommand.", sum: "Commands about the logs of slow commands, large requests and large replies; as in Valkey.", subs: []*command{
+	return []*command{{name: "commandlog", arity: -2, group: "server", since: "8.1.0", cost: "Depends on the subcommand.", sum: "Commands for the logs of slow commands, large requests and large replies; as in Valkey.", subs: []*command{
 		{name: "get", arity: 4, flags: admin | loading | stale | free, tips: []string{all, "nondeterministic_output"}, run: cmdCOMMANDLOGGET,
 			since: "8.1.0", syntax: "count:int " + of, cost: "O(N), N being the number of entries returned", sum: "Shows the latest entries of a log."},
 		{name: "len", arity: 3, flags: admin | loading | stale | free, tips: []string{all, "response_policy:agg_sum", "nondeterministic_output"}, run: cmdCOMMANDLOGLEN,
-			since: "8.1.0", syntax: of, cost: "O(1)", sum: "Tells how many entries a log has."},
+			since: "8.1.0", syntax: of, cost: "O(1)", sum: "Returns the number of entries in a log."},
 		{name: "reset", arity: 3, flags: admin | loading | stale | free, tips: []string{all, "response_policy:all_succeeded"}, run: cmdCOMMANDLOGRESET,
 			since: "8.1.0", syntax: of, cost: "O(N), N being the number of entries", sum: "Empties a log."},
 		{name: "help", arity: 2, flags: loading | stale | free, run: cmdCOMMANDLOGHELP, since: "8.1.0", cost: "O(1)", sum: "Lists the subcommands."},
@@ -103,9 +103,9 @@ func cmdCOMMANDLOGRESET(c *client) error {
 // COMMANDLOG HELP
 func cmdCOMMANDLOGHELP(c *client) error {
 	c.help(
-		"GET <count> <type>", "    The latest <count> entries (-1 for all) of a log: number, Unix time,",
+		"GET <count> <type>", "    Return the latest <count> entries (-1 for all) of a log: ID, Unix time,",
 		"    microseconds (slow) or bytes (large-request, large-reply), arguments,", "    address and name of the client.",
 		"LEN <type>", "    Number of entries.",
-		"RESET <type>", "    Forget all entries.")
+		"RESET <type>", "    Clear the log.")
 	return nil
 }

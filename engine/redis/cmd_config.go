@@ -14,14 +14,14 @@ import (
 
 func configCommands() []*command {
 	const f = admin | noscript | loading | stale | free
-	return []*command{{name: "config", arity: -2, group: "server", since: "2.0.0", cost: "That of the subcommand.", sum: "Commands about the settings.", subs: []*command{
+	return []*command{{name: "config", arity: -2, group: "server", since: "2.0.0", cost: "Depends on the subcommand.", sum: "Commands for the settings.", subs: []*command{
 		{name: "get", arity: -3, flags: f, since: "2.0.0", syntax: "parameter:{parameter}...", cost: "O(N), N being the number of patterns", run: cmdCONFIGGET,
 			past: []change{{"7.0.0", "Several patterns."}}, sum: "Shows the settings whose names match a pattern."},
-		{name: "resetstat", arity: 2, flags: f, since: "2.0.0", cost: "O(1)", sum: "Sets the statistics back to zero.", run: cmdCONFIGRESETSTAT},
+		{name: "resetstat", arity: 2, flags: f, since: "2.0.0", cost: "O(1)", sum: "Resets the statistics.", run: cmdCONFIGRESETSTAT},
 		{name: "rewrite", arity: 2, flags: f, since: "2.8.0", cost: "O(1)", sum: "Writes the settings into the configuration file.", run: cmdCONFIGREWRITE},
 		{name: "set", arity: -4, flags: f, since: "2.0.0", syntax: "parameter_value:{parameter value}...", cost: "O(N), N being the number of settings", run: cmdCONFIGSET,
 			tips: []string{"request_policy:all_nodes", "response_policy:all_succeeded"},
-			past: []change{{"7.0.0", "Several settings."}}, sum: "Changes settings, all or none."},
+			past: []change{{"7.0.0", "Several settings."}}, sum: "Changes settings atomically."},
 		{name: "help", arity: 2, flags: loading | stale | free, since: "5.0.0", cost: "O(1)", sum: "Lists the subcommands.", run: cmdCONFIGHELP},
 	}}}
 }
@@ -149,9 +149,9 @@ func cmdCONFIGREWRITE(c *client) error {
 // CONFIG HELP
 func cmdCONFIGHELP(c *client) error {
 	c.help(
-		"GET <pattern>", "    Settings whose names match, with their values. There may be several patterns.",
-		"SET <directive> <value>", "    Change a setting, or several at once: all or none.",
-		"RESETSTAT", "    Set the statistics of INFO back to zero.",
-		"REWRITE", "    Write the settings into the configuration file.")
+		"GET <pattern>", "    Return the settings that match any of the patterns, with their values.",
+		"SET <directive> <value>", "    Change one or more settings atomically.",
+		"RESETSTAT", "    Reset the statistics reported by INFO.",
+		"REWRITE", "    Write the current settings to the configuration file.")
 	return nil
 }

@@ -13,21 +13,21 @@ func connectionCommands() []*command {
 	return []*command{
 		{name: "auth", arity: -2, flags: first, cats: catConnection, run: cmdAUTH,
 			group: "connection", since: "1.0.0", syntax: "[username]^6.0.0 password", cost: "O(1)",
-			past: []change{{"6.0.0", "The form with a user name."}}, sum: "Gives the password."},
+			past: []change{{"6.0.0", "The form with a user name."}}, sum: "Authenticates the connection."},
 		{name: "echo", arity: 2, flags: loading | stale | fast | free, cats: catConnection, run: cmdECHO,
 			group: "connection", since: "1.0.0", syntax: "message", cost: "O(1)", sum: "Returns its argument."},
 		{name: "hello", arity: -1, flags: first, cats: catConnection, run: cmdHELLO,
 			group: "connection", since: "6.0.0", syntax: `[arguments:{protover:int ["AUTH" username_password:{username password}] ["SETNAME" clientname]}]`,
-			cost: "O(1)", past: []change{{"6.2.0", "Without arguments it tells about the connection."}}, sum: "Chooses the protocol version and tells about the server."},
+			cost: "O(1)", past: []change{{"6.2.0", "Without arguments it returns information about the connection."}}, sum: "Selects the protocol version and returns server information."},
 		{name: "ping", arity: -1, flags: listener | fast | free | denyUnsaved, cats: catConnection, run: cmdPING,
 			tips:  []string{"request_policy:all_shards", "response_policy:all_succeeded"},
-			group: "connection", since: "1.0.0", syntax: "[message]", cost: "O(1)", sum: "Asks whether the server answers."},
+			group: "connection", since: "1.0.0", syntax: "[message]", cost: "O(1)", sum: "Checks that the server responds."},
 		{name: "quit", arity: -1, flags: listener | first | immediate, cats: catConnection, run: cmdQUIT,
-			group: "connection", since: "1.0.0", cost: "O(1)", sum: "Ends the connection."},
+			group: "connection", since: "1.0.0", cost: "O(1)", sum: "Closes the connection."},
 		{name: "reset", arity: 1, flags: listener | first | immediate, cats: catConnection, run: cmdRESET,
-			group: "connection", since: "6.2.0", cost: "O(1)", sum: "Puts the connection back into its first state."},
+			group: "connection", since: "6.2.0", cost: "O(1)", sum: "Resets the connection to its initial state."},
 		{name: "select", arity: 2, flags: loading | stale | fast | free | applied | mustApply, cats: catConnection, run: cmdSELECT,
-			group: "connection", since: "1.0.0", syntax: "index:int", cost: "O(1)", sum: "Chooses the database."},
+			group: "connection", since: "1.0.0", syntax: "index:int", cost: "O(1)", sum: "Selects the database."},
 	}
 }
 
@@ -67,7 +67,7 @@ func cmdSELECT(c *client) error {
 	db, err := c.dbIndex(c.args[1], errNotInt)
 	switch {
 	case errors.Is(err, errDBRange) && c.tx.Replays():
-		return errorf("ERR there are keys of database %s, and this server has %d databases (databases, in a cluster cluster-databases)", c.args[1], c.e.store.Databases())
+		return errorf("ERR the data has keys in database %s, but this server has %d databases (set databases, or cluster-databases in cluster mode)", c.args[1], c.e.store.Databases())
 	case errors.Is(err, errDBRange) && c.e.oneDatabase():
 		return errClusterSelect
 	}

@@ -17,7 +17,7 @@ import (
 
 func debugCommands() []*command {
 	return []*command{{name: "debug", arity: -2, flags: admin | noscript | loading | stale | guarded | ownSubs, run: cmdDEBUG,
-		group: "server", since: "1.0.0", cost: "That of the subcommand.", sum: "Commands for testing."}}
+		group: "server", since: "1.0.0", cost: "Depends on the subcommand.", sum: "Commands for testing."}}
 }
 
 // debugSub is one subcommand. They are not rows: DEBUG is not documented by COMMAND.
@@ -30,28 +30,28 @@ type debugSub struct {
 
 func debugSubs() []debugSub {
 	return []debugSub{
-		{"change-repl-id", 2, debugOK, []string{"CHANGE-REPL-ID", "    Nothing: there is no replication yet."}},
-		{"digest", 2, debugDIGEST, []string{"DIGEST", "    A checksum of all data: equal data, equal digest."}},
-		{"digest-value", -2, debugDIGESTVALUE, []string{"DIGEST-VALUE <key> [<key> ...]", "    The same of single keys, without their names."}},
+		{"change-repl-id", 2, debugOK, []string{"CHANGE-REPL-ID", "    No effect; accepted for compatibility."}},
+		{"digest", 2, debugDIGEST, []string{"DIGEST", "    Return a digest of all data."}},
+		{"digest-value", -2, debugDIGESTVALUE, []string{"DIGEST-VALUE <key> [<key> ...]", "    Return a digest of each given key's value."}},
 		{"error", 3, debugERROR, []string{"ERROR <text>", "    Reply with <text> as an error."}},
-		{"htstats", 3, debugHTSTATS, []string{"HTSTATS <db>", "    Size of a database's table."}},
-		{"htstats-key", 3, debugHTSTATSKEY, []string{"HTSTATS-KEY <key>", "    Size of a value that has a table."}},
-		{"jmap", 2, debugJMAP, []string{"JMAP", "    What the store's memory is used for."}},
+		{"htstats", 3, debugHTSTATS, []string{"HTSTATS <db>", "    Return the size of a database's hash table."}},
+		{"htstats-key", 3, debugHTSTATSKEY, []string{"HTSTATS-KEY <key>", "    Return the size of a value's hash table."}},
+		{"jmap", 2, debugJMAP, []string{"JMAP", "    Return the store's memory usage."}},
 		{"listpack", 3, debugLISTPACK, []string{"LISTPACK <key>", "    Write the bytes of a packed value to the log."}},
-		{"loadaof", 2, debugLOADAOF, []string{"LOADAOF", "    Write the append-only file out, throw the data away and load it again."}},
+		{"loadaof", 2, debugLOADAOF, []string{"LOADAOF", "    Flush the append-only file, discard the data and reload it from the file."}},
 		{"log", 3, debugLOG, []string{"LOG <text>", "    Write <text> to the log."}},
-		{"object", -3, debugOBJECT, []string{"OBJECT <key>", "    How the value at <key> is kept."}},
-		{"populate", -3, debugPOPULATE, []string{"POPULATE <count> [<prefix>] [<size>]", "    Make <count> keys <prefix>:<n>, unless they exist."}},
+		{"object", -3, debugOBJECT, []string{"OBJECT <key>", "    Return low-level information about the value at <key>."}},
+		{"populate", -3, debugPOPULATE, []string{"POPULATE <count> [<prefix>] [<size>]", "    Create <count> keys named <prefix>:<n>, unless they exist."}},
 		{"protocol", 3, debugPROTOCOL, []string{"PROTOCOL <type>", "    Reply with a value of a type: string, integer, double, bignum, null, array, set,", "    map, attrib, push, verbatim, true, false."}},
 		{"quicklist", -3, debugQUICKLIST, []string{"QUICKLIST <key> [0|1]", "    Write the size of a long list to the log."}},
-		{"quicklist-packed-threshold", 3, debugPACKED, []string{"QUICKLIST-PACKED-THRESHOLD <size>", "    Nothing: elements of any length are kept the same way."}},
-		{"reload", -2, debugRELOAD, []string{"RELOAD [option ...]", "    Save the snapshot and load it again. Options:", "    * MERGE: a key of the file takes the place of one that is there.",
-			"    * NOFLUSH: keep what is there; then keys of the file must be new, or MERGE.", "    * NOSAVE: load the file as it is."}},
-		{"set-active-expire", 3, debugEXPIRE, []string{"SET-ACTIVE-EXPIRE <0|1>", "    Remove keys when they are due, or only when somebody meets them."}},
-		{"sleep", 3, debugSLEEP, []string{"SLEEP <seconds>", "    Keep this connection waiting; others go on."}},
-		{"slotmove-stop", 3, debugSLOTMOVESTOP, []string{"SLOTMOVE-STOP <state>", "    Moves of slots stop at a state that CLUSTER GETSLOTMIGRATIONS shows, until this is said again."}},
-		{"stringmatch-len", 4, debugMATCH, []string{"STRINGMATCH-LEN <count> <pattern>", "    Match <pattern> with a name of <count> bytes."}},
-		{"structsize", 2, debugSTRUCTSIZE, []string{"STRUCTSIZE", "    Sizes of things in memory."}},
+		{"quicklist-packed-threshold", 3, debugPACKED, []string{"QUICKLIST-PACKED-THRESHOLD <size>", "    No effect: elements of any length use the same encoding."}},
+		{"reload", -2, debugRELOAD, []string{"RELOAD [option ...]", "    Save the snapshot and load it again. Options:", "    * MERGE: keys from the file replace existing keys.",
+			"    * NOFLUSH: keep existing data; duplicate keys are an error without MERGE.", "    * NOSAVE: load the existing file without saving first."}},
+		{"set-active-expire", 3, debugEXPIRE, []string{"SET-ACTIVE-EXPIRE <0|1>", "    Enable or disable active expiration; when disabled, keys expire only on access."}},
+		{"sleep", 3, debugSLEEP, []string{"SLEEP <seconds>", "    Block this connection; other connections are not affected."}},
+		{"slotmove-stop", 3, debugSLOTMOVESTOP, []string{"SLOTMOVE-STOP <state>", "    Pause slot migrations at a state shown by CLUSTER GETSLOTMIGRATIONS, until the next call."}},
+		{"stringmatch-len", 4, debugMATCH, []string{"STRINGMATCH-LEN <count> <pattern>", "    Match <pattern> against a name of <count> bytes."}},
+		{"structsize", 2, debugSTRUCTSIZE, []string{"STRUCTSIZE", "    Return the sizes of internal structures."}},
 	}
 }
 

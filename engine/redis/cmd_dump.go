@@ -23,8 +23,8 @@ func dumpCommands() []*command {
 	return []*command{
 		{name: "dump", arity: 2, flags: readonly, cats: catKeyspace, keys: oneKey(ro | reads), run: cmdDUMP, tips: []string{"nondeterministic_output"},
 			group: "generic", since: "2.6.0", syntax: "key:key0", cost: "O(N), N being the size of the value",
-			sum: "Gives a value in serialized form, for RESTORE."},
-		restore("restore", "generic", "2.6.0", 0, "Makes a key from the serialized form of a value."),
+			sum: "Serializes a value for RESTORE."},
+		restore("restore", "generic", "2.6.0", 0, "Creates a key from a serialized value."),
 		restore("restore-asking", "server", "3.0.0", asking|system, "The RESTORE that cluster nodes use to move keys."),
 	}
 }

@@ -25,13 +25,13 @@ func evalCommands() []*command {
 	const plain = noscript | stale | skipMonitor | someKeys | ownLocks
 	row := func(name, since, what, sum string, fl flags, a access, notes bool, run func(*client) error, says declaration) *command {
 		return &command{name: name, arity: -3, flags: plain | fl, cats: catScripting, keys: anyKeys(a, notes), run: run, declares: says,
-			group: "scripting", since: since, syntax: what + " numkeys:int [key:key0...] [arg...]", cost: "That of the script.", sum: sum}
+			group: "scripting", since: since, syntax: what + " numkeys:int [key:key0...] [arg...]", cost: "Depends on the script.", sum: sum}
 	}
 	return []*command{
 		row("eval", "2.6.0", "script", "Runs a Lua script.", mayReplicate|applied, rw|reads|updates, true, cmdEVAL, textFlags),
-		row("eval_ro", "7.0.0", "script", "Runs a Lua script that may not write.", readonly, ro|reads, true, cmdEVAL, textFlags),
+		row("eval_ro", "7.0.0", "script", "Runs a read-only Lua script.", readonly, ro|reads, true, cmdEVAL, textFlags),
 		row("evalsha", "2.6.0", "sha1", "Runs a cached Lua script.", mayReplicate|applied, rw|reads|updates, false, cmdEVALSHA, cachedFlags),
-		row("evalsha_ro", "7.0.0", "sha1", "Runs a cached Lua script that may not write.", readonly, ro|reads, false, cmdEVALSHA, cachedFlags),
+		row("evalsha_ro", "7.0.0", "sha1", "Runs a cached read-only Lua script.", readonly, ro|reads, false, cmdEVALSHA, cachedFlags),
 	}
 }
 

@@ -15,22 +15,22 @@ func expireCommands() []*command {
 		return &command{name: name, arity: 2, flags: readonly | fast, cats: catKeyspace, keys: oneKey(ro | reads), run: run,
 			group: "generic", since: since, syntax: "key:key0", cost: "O(1)", sum: sum}
 	}
-	ttl := get("ttl", "1.0.0", "Tells how many seconds a key has left.", cmdTTL)
-	pttl := get("pttl", "2.6.0", "Tells how many milliseconds a key has left.", cmdPTTL)
+	ttl := get("ttl", "1.0.0", "Returns a key's TTL in seconds.", cmdTTL)
+	pttl := get("pttl", "2.6.0", "Returns a key's TTL in milliseconds.", cmdPTTL)
 	for _, row := range []*command{ttl, pttl} {
 		row.tips = []string{"nondeterministic_output"}
 		row.past = []change{{"2.8.0", "The reply -2."}}
 	}
 	return []*command{
-		set("expire", "1.0.0", "seconds:int", "Makes a key expire after some seconds.", cmdEXPIRE),
-		set("pexpire", "2.6.0", "milliseconds:int", "Makes a key expire after some milliseconds.", cmdPEXPIRE),
+		set("expire", "1.0.0", "seconds:int", "Sets a key's TTL in seconds.", cmdEXPIRE),
+		set("pexpire", "2.6.0", "milliseconds:int", "Sets a key's TTL in milliseconds.", cmdPEXPIRE),
 		set("expireat", "1.2.0", "unix-time-seconds:time", "Makes a key expire at a Unix time.", cmdEXPIREAT),
 		set("pexpireat", "2.6.0", "unix-time-milliseconds:time", "Makes a key expire at a Unix time in milliseconds.", cmdPEXPIREAT),
 		ttl, pttl,
-		get("expiretime", "7.0.0", "Tells the Unix time at which a key expires.", cmdEXPIRETIME),
-		get("pexpiretime", "7.0.0", "Tells the Unix time in milliseconds at which a key expires.", cmdPEXPIRETIME),
+		get("expiretime", "7.0.0", "Returns the Unix time at which a key expires.", cmdEXPIRETIME),
+		get("pexpiretime", "7.0.0", "Returns the Unix time in milliseconds at which a key expires.", cmdPEXPIRETIME),
 		{name: "persist", arity: 2, flags: write | fast, cats: catKeyspace, keys: oneKey(rw | updates), run: cmdPERSIST,
-			group: "generic", since: "2.2.0", syntax: "key:key0", cost: "O(1)", sum: "Makes a key stay for ever."},
+			group: "generic", since: "2.2.0", syntax: "key:key0", cost: "O(1)", sum: "Removes a key's TTL."},
 	}
 }
 

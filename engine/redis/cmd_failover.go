@@ -163,19 +163,19 @@ func (e *Engine) handOver(w failoverWish) {
 	e.holdStream(true)
 	defer e.holdStream(false)
 	defer e.changelog.Hush(changelog.HandingOver, false)
-	e.log.Info("FAILOVER requested: writes wait until a replica has everything", "replica", w.targetName())
+	e.log.Info("FAILOVER requested: writes are paused until a replica has caught up", "replica", w.targetName())
 	target, why := e.awaitHeir(w)
 	if target == nil {
-		e.log.Warn("Failover was given up", "reason", why)
+		e.log.Warn("Failover aborted", "reason", why)
 		return
 	}
 	h.mu.Lock()
 	h.phase = handRuns
 	h.mu.Unlock()
-	e.log.Info("Failover: this server follows its replica from now on", "replica", target.name())
+	e.log.Info("Failover: this server is now a replica of the failover target", "replica", target.name())
 	done := make(chan error, 1)
 	if err := e.follower.replicateFrom(target.address(), target.wish.port, true, func(err error) { done <- err }); err != nil {
-		e.log.Error("Failover has failed: this server stays the primary", "error", err)
+		e.log.Error("Failover failed: this server remains the primary", "error", err)
 		return
 	}
 	select {
@@ -188,9 +188,9 @@ func (e *Engine) handOver(w failoverWish) {
 	case <-e.data.Stopping():
 		return
 	}
-	e.log.Error("Failover has failed: this server is the primary again", "error", why)
+	e.log.Error("Failover failed: this server is the primary again", "error", why)
 	if err := e.follower.promote(); err != nil {
-		e.log.Error("This server cannot be the primary again", "error", err)
+		e.log.Error("Cannot restore this server's primary role", "error", err)
 	}
 }
 

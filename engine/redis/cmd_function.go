@@ -13,26 +13,26 @@ func functionCommands() []*command {
 	all := []string{"request_policy:all_shards", "response_policy:all_succeeded"}
 	fcall := func(name, sum string, fl flags, a access) *command {
 		return &command{name: name, arity: -3, flags: plain | fl, cats: catScripting, keys: anyKeys(a, true), run: cmdFCALL, declares: functionFlags,
-			group: "scripting", since: "7.0.0", syntax: "function numkeys:int [key:key0...] [arg...]", cost: "That of the function.", sum: sum}
+			group: "scripting", since: "7.0.0", syntax: "function numkeys:int [key:key0...] [arg...]", cost: "Depends on the function.", sum: sum}
 	}
 	sub := func(name string, arity int, fl flags, syntax, cost, sum string, tips []string, run func(*client) error) *command {
 		return &command{name: name, arity: arity, flags: noscript | fl, cats: catScripting, run: run, tips: tips, since: "7.0.0", syntax: syntax, cost: cost, sum: sum}
 	}
 	return []*command{
 		fcall("fcall", "Calls a function.", mayReplicate|applied, rw|reads|updates),
-		fcall("fcall_ro", "Calls a function that may not write.", readonly, ro|reads),
-		{name: "function", arity: -2, group: "scripting", since: "7.0.0", cost: "That of the subcommand.", sum: "Commands for functions.", subs: []*command{
+		fcall("fcall_ro", "Calls a read-only function.", readonly, ro|reads),
+		{name: "function", arity: -2, group: "scripting", since: "7.0.0", cost: "Depends on the subcommand.", sum: "Commands for functions.", subs: []*command{
 			sub("delete", 3, write, "library-name", "O(1)", "Deletes a library.", all, cmdFUNCTIONDELETE),
 			sub("dump", 2, free, "", "O(N), N being the number of functions", "Serializes all libraries.", nil, cmdFUNCTIONDUMP),
 			sub("flush", -2, write, "[async:<ASYNC | SYNC>]", "O(N), N being the number of functions", "Deletes all libraries.", all, cmdFUNCTIONFLUSH),
 			{name: "help", arity: 2, flags: loading | stale | free, cats: catScripting, run: cmdFUNCTIONHELP, since: "7.0.0", cost: "O(1)", sum: "Lists the subcommands."},
-			sub("kill", 2, allowBusy|free, "", "O(1)", "Ends a function that has not written yet.",
+			sub("kill", 2, allowBusy|free, "", "O(1)", "Terminates a running function that has not written yet.",
 				[]string{"request_policy:all_shards", "response_policy:one_succeeded"}, cmdFUNCTIONKILL),
 			sub("list", -2, free, `["LIBRARYNAME" library-name-pattern] [WITHCODE]`, "O(N), N being the number of functions", "Lists libraries and their functions.",
 				[]string{"nondeterministic_output_order"}, cmdFUNCTIONLIST),
-			sub("load", -3, write|denyoom, "[REPLACE] function-code", "O(1), compiling apart", "Makes a library of a text.", all, cmdFUNCTIONLOAD),
+			sub("load", -3, write|denyoom, "[REPLACE] function-code", "O(1), excluding compilation", "Loads a library from source code.", all, cmdFUNCTIONLOAD),
 			sub("restore", -3, write|denyoom, "serialized-value [policy:<FLUSH | APPEND | REPLACE>]", "O(N), N being the number of functions", "Loads serialized libraries.", all, cmdFUNCTIONRESTORE),
-			sub("stats", 2, allowBusy|free, "", "O(1)", "Tells which function runs, and counts functions.",
+			sub("stats", 2, allowBusy|free, "", "O(1)", "Returns the running function and the number of functions.",
 				[]string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"}, cmdFUNCTIONSTATS),
 		}},
 	}
@@ -299,7 +299,7 @@ func cmdFUNCTIONHELP(c *client) error {
 		"LIST [LIBRARYNAME PATTERN] [WITHCODE]",
 		"    Return libraries with their functions, and their code if WITHCODE is given.",
 		"STATS",
-		"    Return the function that runs, with its command and duration, and the number of libraries and functions.",
+		"    Return the running function, with its command and duration, and the number of libraries and functions.",
 		"KILL",
 		"    Kill the current running function.",
 		"FLUSH [ASYNC|SYNC]",
@@ -307,6 +307,6 @@ func cmdFUNCTIONHELP(c *client) error {
 		"DUMP",
 		"    Return all libraries in the form that FUNCTION RESTORE reads.",
 		"RESTORE <PAYLOAD> [FLUSH|APPEND|REPLACE]",
-		"    Load the libraries of a payload: instead of all existing ones, beside them (the default), or in place of those of the same name.")
+		"    Load the libraries of a payload: replace all existing ones, append to them (the default), or replace those with the same name.")
 	return nil
 }

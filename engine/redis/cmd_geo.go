@@ -17,9 +17,9 @@ func geoCommands() []*command {
 			syntax: `key:key0 [condition:<NX | XX>]^6.2.0 [change=CH]^6.2.0 longitude_latitude_member:{longitude:double latitude:double member}...`,
 			sum:    "Adds members with their positions, or moves them."},
 		{name: "geodist", arity: -4, flags: readonly, cats: catGeo, keys: oneKey(ro | reads), run: cmdGEODIST,
-			group: group, since: since, syntax: "key:key0 member1 member2 [unit:<M | KM | FT | MI>]", cost: "O(1)", sum: "Tells how far two members are from each other."},
+			group: group, since: since, syntax: "key:key0 member1 member2 [unit:<M | KM | FT | MI>]", cost: "O(1)", sum: "Returns the distance between two members."},
 		{name: "geohash", arity: -2, flags: readonly, cats: catGeo, keys: oneKey(ro | reads), run: cmdGEOHASH,
-			group: group, since: since, syntax: "key:key0 member...", cost: "O(N), N being the number of members asked for", sum: "Reads members' positions as geohash texts."},
+			group: group, since: since, syntax: "key:key0 member...", cost: "O(N), N being the number of members asked for", sum: "Returns members' positions as geohash strings."},
 		{name: "geopos", arity: -2, flags: readonly, cats: catGeo, keys: oneKey(ro | reads), run: cmdGEOPOS,
 			group: group, since: since, syntax: "key:key0 member...", cost: "O(N), N being the number of members asked for", sum: "Reads members' positions."},
 	}

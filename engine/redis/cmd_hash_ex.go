@@ -29,7 +29,7 @@ func hgetexRow() *command {
 
 func hsetexRow() *command {
 	return &command{name: "hsetex", arity: -6, flags: write | denyoom | fast, cats: catHash, keys: oneKey(rw | updates), run: cmdHSETEX,
-		group: "hash", since: "8.0.0", cost: "O(N), N being the number of fields named", sum: "Sets fields of a hash, with an expiry if wanted.",
+		group: "hash", since: "8.0.0", cost: "O(N), N being the number of fields named", sum: "Sets fields of a hash, optionally with an expiry.",
 		past:   []change{{"9.1.0", "`NX` and `XX`, as in Valkey."}},
 		syntax: "key:key0 [key-condition:<NX | XX>]^9.1.0 [condition:<FNX | FXX>] [expiration:<" + exOptions + `KEEPTTL>] fields:{"FIELDS" numfields:int data:{field value}...}`}
 }

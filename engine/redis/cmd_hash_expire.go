@@ -19,21 +19,21 @@ func hashExpireCommands() []*command {
 		return &command{name: name, arity: -5, flags: readonly | fast, cats: catHash, keys: oneKey(ro | reads), run: run,
 			group: "hash", since: "7.4.0", syntax: "key:key0" + fields, cost: cost, sum: sum}
 	}
-	httl := get("httl", "Tells how many seconds fields of a hash have left.", cmdHTTL)
-	hpttl := get("hpttl", "Tells how many milliseconds fields of a hash have left.", cmdHPTTL)
+	httl := get("httl", "Returns the TTL of hash fields in seconds.", cmdHTTL)
+	hpttl := get("hpttl", "Returns the TTL of hash fields in milliseconds.", cmdHPTTL)
 	for _, row := range []*command{httl, hpttl} {
 		row.tips = []string{"nondeterministic_output"}
 	}
 	return []*command{
-		set("hexpire", "seconds:int", "Makes fields of a hash expire after some seconds.", cmdHEXPIRE),
-		set("hpexpire", "milliseconds:int", "Makes fields of a hash expire after some milliseconds.", cmdHPEXPIRE),
+		set("hexpire", "seconds:int", "Sets the TTL of hash fields in seconds.", cmdHEXPIRE),
+		set("hpexpire", "milliseconds:int", "Sets the TTL of hash fields in milliseconds.", cmdHPEXPIRE),
 		set("hexpireat", "unix-time-seconds:time", "Makes fields of a hash expire at a Unix time.", cmdHEXPIREAT),
 		set("hpexpireat", "unix-time-milliseconds:time", "Makes fields of a hash expire at a Unix time in milliseconds.", cmdHPEXPIREAT),
 		httl, hpttl,
-		get("hexpiretime", "Tells the Unix times at which fields of a hash expire.", cmdHEXPIRETIME),
-		get("hpexpiretime", "Tells the Unix times in milliseconds at which fields of a hash expire.", cmdHPEXPIRETIME),
+		get("hexpiretime", "Returns the Unix times at which fields of a hash expire.", cmdHEXPIRETIME),
+		get("hpexpiretime", "Returns the Unix times in milliseconds at which fields of a hash expire.", cmdHPEXPIRETIME),
 		{name: "hpersist", arity: -5, flags: write | fast, cats: catHash, keys: oneKey(rw | updates), run: cmdHPERSIST,
-			group: "hash", since: "7.4.0", syntax: "key:key0" + fields, cost: cost, sum: "Makes fields of a hash stay for ever."},
+			group: "hash", since: "7.4.0", syntax: "key:key0" + fields, cost: cost, sum: "Removes the TTL of hash fields."},
 		hgetdelRow(), hgetexRow(), hsetexRow(),
 	}
 }

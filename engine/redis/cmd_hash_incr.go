@@ -12,12 +12,12 @@ import (
 
 func hincrbyRow() *command {
 	return &command{name: "hincrby", arity: 4, flags: write | denyoom | fast, cats: catHash, keys: oneKey(rw | reads | updates), run: cmdHINCRBY,
-		group: "hash", since: "2.0.0", syntax: "key:key0 field increment:int", cost: "O(1)", sum: "Adds to a number in a field of a hash."}
+		group: "hash", since: "2.0.0", syntax: "key:key0 field increment:int", cost: "O(1)", sum: "Increments a hash field by an integer."}
 }
 
 func hincrbyfloatRow() *command {
 	return &command{name: "hincrbyfloat", arity: 4, flags: write | denyoom | fast, cats: catHash, keys: oneKey(rw | reads | updates), run: cmdHINCRBYFLOAT,
-		group: "hash", since: "2.6.0", syntax: "key:key0 field increment:double", cost: "O(1)", sum: "Adds a fraction to a number in a field of a hash."}
+		group: "hash", since: "2.6.0", syntax: "key:key0 field increment:double", cost: "O(1)", sum: "Increments a hash field by a floating-point number."}
 }
 
 // HINCRBY key field increment

@@ -16,14 +16,14 @@ func hrandfieldRow() *command {
 	return &command{name: "hrandfield", arity: -2, flags: readonly, cats: catHash, keys: oneKey(ro | reads), run: cmdHRANDFIELD,
 		tips:  []string{"nondeterministic_output"},
 		group: "hash", since: "6.2.0", syntax: "key:key0 [options:{count:int [WITHVALUES]}]", cost: "O(N), N being the number of fields returned",
-		sum: "Draws fields of a hash by chance."}
+		sum: "Returns random fields of a hash."}
 }
 
 func hscanRow() *command {
 	return &command{name: "hscan", arity: -3, flags: readonly, cats: catHash, keys: oneKey(ro | reads), run: cmdHSCAN,
 		tips:  []string{"nondeterministic_output"},
 		group: "hash", since: "2.8.0", syntax: `key:key0 cursor:int ["MATCH" pattern:pattern] ["COUNT" count:int] [NOVALUES]^7.4.0`,
-		cost: "O(1) a call, O(N) for the N fields of the hash in all", sum: "Walks over the fields of a hash, a few at each call."}
+		cost: "O(1) per call, O(N) for a full iteration over N fields", sum: "Incrementally iterates over the fields of a hash."}
 }
 
 // HRANDFIELD key [count [WITHVALUES]]

@@ -13,16 +13,16 @@ func hllCommands() []*command {
 	const group, since = "hyperloglog", "2.8.9"
 	return []*command{
 		{name: "pfadd", arity: -2, flags: write | denyoom | fast, cats: catHyperLogLog, keys: oneKey(rw | inserts), run: cmdPFADD, grows: hllGrowth,
-			group: group, since: since, syntax: "key:key0 [element...]", cost: "O(1) for each element", sum: "Adds elements to a HyperLogLog, creating it if need be."},
+			group: group, since: since, syntax: "key:key0 [element...]", cost: "O(1) for each element", sum: "Adds elements to a HyperLogLog, creating it if needed."},
 		{name: "pfcount", arity: -2, flags: readonly | mayReplicate, cats: catHyperLogLog, run: cmdPFCOUNT,
-			keys:  []keySpec{{notes: "keeps the count in the value until that changes", access: rw | reads, first: 1, last: -1, step: 1}},
-			group: group, since: since, syntax: "key:key0...", cost: "O(1) for one key, mostly from the count that the value keeps; O(N) for N keys",
+			keys:  []keySpec{{notes: "caches the count in the value until the value changes", access: rw | reads, first: 1, last: -1, step: 1}},
+			group: group, since: since, syntax: "key:key0...", cost: "O(1) for one key, usually from the cached count; O(N) for N keys",
 			sum: "Estimates how many distinct elements were added."},
 		{name: "pfmerge", arity: -2, flags: write | denyoom, cats: catHyperLogLog, run: cmdPFMERGE, grows: hllGrowth,
 			keys:  []keySpec{{access: rw | reads | inserts, first: 1, step: 1}, {access: ro | reads, first: 2, last: -1, step: 1}},
 			group: group, since: since, syntax: "destkey:key0 [sourcekey:key1...]", cost: "O(N), N being the number of keys", sum: "Merges HyperLogLogs into one."},
 		{name: "pfdebug", arity: 3, flags: write | denyoom | admin | ownSubs, cats: catHyperLogLog, keys: keyAt(2, rw|reads), run: cmdPFDEBUG, grows: hllGrowth,
-			group: group, since: since, syntax: "subcommand key:key0", cost: "O(1)", sum: "Shows the inside of a HyperLogLog."},
+			group: group, since: since, syntax: "subcommand key:key0", cost: "O(1)", sum: "Shows the internals of a HyperLogLog."},
 		{name: "pfselftest", arity: 1, flags: admin | ownSubs, cats: catHyperLogLog, run: cmdPFSELFTEST,
 			group: group, since: since, cost: "O(1)", sum: "Checks the estimates of HyperLogLogs."},
 	}

@@ -18,7 +18,7 @@ func incrRow(name string, arity int, syntax, sum string, run func(*client) error
 }
 
 func incrFloatRow() *command {
-	row := incrRow("incrbyfloat", 3, "key:key0 increment:double", "Adds a fraction to a number.", cmdINCRBYFLOAT)
+	row := incrRow("incrbyfloat", 3, "key:key0 increment:double", "Increments a number by a floating-point amount.", cmdINCRBYFLOAT)
 	row.since = "2.6.0"
 	return row
 }

@@ -166,7 +166,7 @@ func (e *Engine) Samples(give func(stat.Sample)) {
 	}
 	exporterSamples(r, give)
 	e.insight.Samples(tx, int(e.settings.Int("metrics-prefixes")), keyNames, give)
-	give(stat.Sample{Name: "instance_info", Kind: stat.KindGauge, Help: "1, with what the instance is as labels.", Labels: facts, Value: 1})
+	give(stat.Sample{Name: "instance_info", Kind: stat.KindGauge, Help: "Always 1, with instance information as labels.", Labels: facts, Value: 1})
 }
 
 // instanceFacts are the rows that tell one instance from another.

@@ -17,15 +17,15 @@ func latencyCommands() []*command {
 	sub := func(name string, arity int, since, syntax, cost, sum string, run func(*client) error) *command {
 		return &command{name: name, arity: arity, flags: f, since: since, syntax: syntax, cost: cost, sum: sum, tips: shows, run: run}
 	}
-	reset := sub("reset", -2, "2.8.13", "[event...]", "O(1)", "Forgets the samples of events.", cmdLATENCYRESET)
+	reset := sub("reset", -2, "2.8.13", "[event...]", "O(1)", "Resets the samples of events.", cmdLATENCYRESET)
 	reset.tips = []string{"request_policy:all_nodes", "response_policy:all_succeeded"}
 	help := sub("help", 2, "2.8.13", "", "O(1)", "Lists the subcommands.", cmdLATENCYHELP)
 	help.flags, help.tips = loading|stale|free, nil
-	return []*command{{name: "latency", arity: -2, group: "server", since: "2.8.13", cost: "That of the subcommand.", sum: "Commands about what takes long.", subs: []*command{
-		sub("doctor", 2, "2.8.13", "", "O(1)", "Says in words what took long.", cmdLATENCYDOCTOR),
+	return []*command{{name: "latency", arity: -2, group: "server", since: "2.8.13", cost: "Depends on the subcommand.", sum: "Commands for latency monitoring.", subs: []*command{
+		sub("doctor", 2, "2.8.13", "", "O(1)", "Returns a human-readable latency report.", cmdLATENCYDOCTOR),
 		sub("graph", 3, "2.8.13", "event", "O(1)", "Draws the samples of an event.", cmdLATENCYGRAPH),
 		help,
-		sub("histogram", -2, "7.0.0", "[COMMAND:string...]", "O(N), N being the number of commands shown", "Shows how long commands take.", cmdLATENCYHISTOGRAM),
+		sub("histogram", -2, "7.0.0", "[COMMAND:string...]", "O(N), N being the number of commands shown", "Returns latency histograms of commands.", cmdLATENCYHISTOGRAM),
 		sub("history", 3, "2.8.13", "event", "O(1)", "Lists the samples of an event.", cmdLATENCYHISTORY),
 		sub("latest", 2, "2.8.13", "", "O(1)", "Shows the latest sample of every event.", cmdLATENCYLATEST),
 		reset,
@@ -194,10 +194,10 @@ func cmdLATENCYDOCTOR(c *client) error {
 	names := l.Names()
 	switch {
 	case l.Threshold.Int() <= 0 && len(names) == 0:
-		c.verbatim("Nothing is known: latency monitoring is off. \"CONFIG SET latency-monitor-threshold <milliseconds>\" turns it on.\n")
+		c.verbatim("Latency monitoring is disabled. Enable it with \"CONFIG SET latency-monitor-threshold <milliseconds>\".\n")
 		return nil
 	case len(names) == 0:
-		c.verbatim("Nothing took longer than latency-monitor-threshold allows.\n")
+		c.verbatim("No event exceeded latency-monitor-threshold.\n")
 		return nil
 	}
 	var b strings.Builder
@@ -207,7 +207,7 @@ func cmdLATENCYDOCTOR(c *client) error {
 			continue
 		}
 		mean, spread, period := judge(list)
-		fmt.Fprintf(&b, "%s: %d spikes kept, on average %d ms (mean deviation %d ms), one in %.1f s; the worst ever took %d ms.\n", name, len(list), mean, spread, period, worst)
+		fmt.Fprintf(&b, "%s: %d spikes recorded, average %d ms (mean deviation %d ms), one every %.1f s; all-time maximum %d ms.\n", name, len(list), mean, spread, period, worst)
 		b.WriteString(latencyAdvice[name])
 	}
 	c.verbatim(b.String())
@@ -215,10 +215,10 @@ func cmdLATENCYDOCTOR(c *client) error {
 }
 
 var latencyAdvice = map[string]string{
-	latency.Command:     "  SLOWLOG GET names the commands and their arguments. Commands whose cost grows with the data (KEYS, SORT, large ranges) are slow by nature; SCAN and its kin do the same in steps.\n",
-	latency.FastCommand: "  These commands do constant work: what made them slow is the machine (other processes, swapping, a virtual machine that was not given the CPU).\n",
-	latency.Expire:      "  Many keys are due at the same moment. Spread their expiry by some chance.\n",
-	latency.Evict:       "  Writes wait for memory. Raise maxmemory, or write less at once; one large value has much evicted.\n",
+	latency.Command:     "  SLOWLOG GET lists the commands and their arguments. Commands whose cost grows with the data (KEYS, SORT, large ranges) are inherently slow; the SCAN family works incrementally.\n",
+	latency.FastCommand: "  These commands run in constant time, so the cause is the host (other processes, swapping, CPU steal in a virtual machine).\n",
+	latency.Expire:      "  Many keys expire at the same time. Add random jitter to their TTLs.\n",
+	latency.Evict:       "  Writes are waiting for eviction. Raise maxmemory or write less at once; one large value can evict many keys.\n",
 }
 
 // judge gives the mean of samples, their mean distance from it, and the mean time in seconds between them.
@@ -237,11 +237,11 @@ func judge(list []latency.Sample) (mean, spread int64, period float64) {
 // LATENCY HELP
 func cmdLATENCYHELP(c *client) error {
 	c.help(
-		"DOCTOR", "    What took long, in words.",
-		"GRAPH <event>", "    A drawing of the samples of <event>.",
-		"HISTORY <event>", "    The samples of <event>: Unix time and milliseconds.",
-		"LATEST", "    Of every event the latest sample and the worst.",
-		"RESET [<event> ...]", "    Forget the samples of these events, or of all.",
-		"HISTOGRAM [COMMAND ...]", "    How many calls of these commands, or of all, took up to how many microseconds.")
+		"DOCTOR", "    Return a human-readable latency report.",
+		"GRAPH <event>", "    Return an ASCII graph of the samples of <event>.",
+		"HISTORY <event>", "    Return the samples of <event>: Unix time and milliseconds.",
+		"LATEST", "    Return the latest and the maximum latency of each event.",
+		"RESET [<event> ...]", "    Reset the samples of the given events (default: all).",
+		"HISTOGRAM [COMMAND ...]", "    Return a cumulative latency histogram, in microseconds, of the given commands (default: all).")
 	return nil
 }

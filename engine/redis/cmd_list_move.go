@@ -12,19 +12,19 @@ import (
 func lmoveRow() *command {
 	return &command{name: "lmove", arity: 5, flags: write | denyoom, cats: catList, keys: fromTo(rw|reads|deletes, rw|inserts), run: cmdLMOVE,
 		group: "list", since: "6.2.0", syntax: "source:key0 destination:key1 wherefrom:<LEFT|RIGHT> whereto:<LEFT|RIGHT>",
-		cost: "O(1)", sum: "Takes an element from one list and adds it to another."}
+		cost: "O(1)", sum: "Moves an element from one list to another."}
 }
 
 func rpoplpushRow() *command {
 	return &command{name: "rpoplpush", arity: 3, flags: write | denyoom, cats: catList, keys: fromTo(rw|reads|deletes, rw|inserts), run: cmdRPOPLPUSH,
 		group: "list", since: "1.2.0", syntax: "source:key0 destination:key1", gone: deprecation{"6.2.0", "`LMOVE` with the `RIGHT` and `LEFT` arguments"},
-		cost: "O(1)", sum: "Takes the last element of one list and adds it at the start of another."}
+		cost: "O(1)", sum: "Moves the last element of one list to the head of another."}
 }
 
 func lmpopRow() *command {
 	return &command{name: "lmpop", arity: -4, flags: write, cats: catList, keys: countedAt(1, rw|reads|deletes), run: cmdLMPOP,
 		group: "list", since: "7.0.0", syntax: `numkeys:int key:key0... where:<LEFT|RIGHT> ["COUNT" count:int]`,
-		cost: "O(N+M), N being the number of keys, M the number of elements taken", sum: "Takes elements from the first of several lists that has any."}
+		cost: "O(N+M), N being the number of keys, M the number of elements taken", sum: "Pops elements from the first non-empty list."}
 }
 
 // listEnd reads LEFT or RIGHT.

@@ -13,7 +13,7 @@ import (
 func lposRow() *command {
 	return &command{name: "lpos", arity: -3, flags: readonly, cats: catList, keys: oneKey(ro | reads), run: cmdLPOS,
 		group: "list", since: "6.0.6", syntax: `key:key0 element ["RANK" rank:int] ["COUNT" num-matches:int] ["MAXLEN" len:int]`,
-		cost: "O(N), N being the number of elements looked at", sum: "Finds the indexes of elements that equal a value."}
+		cost: "O(N), N being the number of elements scanned", sum: "Finds the indexes of elements that equal a value."}
 }
 
 // needle is a text that elements are compared with, read as a number once.

@@ -17,14 +17,14 @@ func memoryCommands() []*command {
 		return &command{name: name, arity: 2, since: "4.0.0", cost: cost, sum: sum, run: run, tips: tips}
 	}
 	return []*command{
-		{name: "memory", arity: -2, group: "server", since: "4.0.0", cost: "That of the subcommand.", sum: "Commands about the use of memory.", subs: []*command{
-			sub("doctor", "O(1)", "Says what is conspicuous about the use of memory.", cmdMEMORYDOCTOR, "nondeterministic_output", anywhere, "response_policy:special"),
+		{name: "memory", arity: -2, group: "server", since: "4.0.0", cost: "Depends on the subcommand.", sum: "Commands for the use of memory.", subs: []*command{
+			sub("doctor", "O(1)", "Reports memory problems.", cmdMEMORYDOCTOR, "nondeterministic_output", anywhere, "response_policy:special"),
 			{name: "help", arity: 2, flags: loading | stale | free, since: "4.0.0", cost: "O(1)", sum: "Lists the subcommands.", run: cmdMEMORYHELP},
-			sub("malloc-stats", "O(1)", "Shows the figures of the allocator.", cmdMEMORYMALLOCSTATS, "nondeterministic_output", anywhere, "response_policy:special"),
-			sub("purge", "O(N), N being the number of values", "Gives memory that is not needed back to the system.", cmdMEMORYPURGE, anywhere, "response_policy:all_succeeded"),
-			sub("stats", "O(1)", "Shows what memory is used for.", cmdMEMORYSTATS, "nondeterministic_output", anywhere, "response_policy:special"),
+			sub("malloc-stats", "O(1)", "Returns allocator statistics.", cmdMEMORYMALLOCSTATS, "nondeterministic_output", anywhere, "response_policy:special"),
+			sub("purge", "O(N), N being the number of values", "Releases unused memory to the operating system.", cmdMEMORYPURGE, anywhere, "response_policy:all_succeeded"),
+			sub("stats", "O(1)", "Returns a breakdown of memory usage.", cmdMEMORYSTATS, "nondeterministic_output", anywhere, "response_policy:special"),
 			{name: "usage", arity: -3, flags: readonly, keys: keyAt(2, ro), run: cmdMEMORYUSAGE, since: "4.0.0",
-				syntax: `key:key0 ["SAMPLES" count:int]`, cost: "O(1)", sum: "Tells how many bytes a key and its value take."},
+				syntax: `key:key0 ["SAMPLES" count:int]`, cost: "O(1)", sum: "Returns the bytes used by a key and its value."},
 		}},
 	}
 }
@@ -56,11 +56,11 @@ func cmdMEMORYUSAGE(c *client) error {
 // MEMORY HELP
 func cmdMEMORYHELP(c *client) error {
 	c.help(
-		"DOCTOR", "    Say what is conspicuous about the use of memory.",
-		"MALLOC-STATS", "    Figures of the allocator.",
-		"PURGE", "    Give memory that is not needed back to the system.",
-		"STATS", "    What memory is used for.",
-		"USAGE <key> [SAMPLES <count>]", "    Bytes that <key> and its value take; they are known, nothing is sampled.")
+		"DOCTOR", "    Report memory problems.",
+		"MALLOC-STATS", "    Return allocator statistics.",
+		"PURGE", "    Release unused memory to the operating system.",
+		"STATS", "    Return a breakdown of memory usage.",
+		"USAGE <key> [SAMPLES <count>]", "    Return the bytes used by <key> and its value. The size is exact, not sampled.")
 	return nil
 }
 
@@ -140,19 +140,19 @@ func cmdMEMORYDOCTOR(c *client) error {
 		return nil
 	}
 	if part64(peak(m), m.Used) > 1.5 {
-		found = append(found, fmt.Sprintf("Peak: %s were in use once, %s are now. Some of the difference may still be resident; MEMORY PURGE gives it back.", human(peak(m)), human(m.Used)))
+		found = append(found, fmt.Sprintf("Peak: memory use peaked at %s and is now %s. Some of the difference may still be resident; MEMORY PURGE releases it.", human(peak(m)), human(m.Used)))
 	}
 	if waste := m.Mapped - allocated(m); part64(m.Mapped, allocated(m)) > 1.25 && waste > little {
-		found = append(found, fmt.Sprintf("Fragmentation: data of %s takes %s of memory. The compactor works at it once a second; MEMORY PURGE does so at once.", human(allocated(m)), human(m.Mapped)))
+		found = append(found, fmt.Sprintf("Fragmentation: %s of data occupies %s of memory. The compactor runs once per second; MEMORY PURGE runs it immediately.", human(allocated(m)), human(m.Mapped)))
 	}
 	if part64(resident, m.Used) > 1.4 && resident-m.Used > 2*little {
 		found = append(found, fmt.Sprintf("Resident size: %s, of which %s are data and its overhead.", human(resident), human(m.Used)))
 	}
 	if clients := m.Foreign - c.e.scripts.figures().texts(); clients > m.Used/4 {
-		found = append(found, fmt.Sprintf("Clients: their buffers take %s. See CLIENT LIST for those with much unread, and the setting maxmemory-clients.", human(clients)))
+		found = append(found, fmt.Sprintf("Clients: their buffers use %s. Check CLIENT LIST for large output buffers, and see the maxmemory-clients setting.", human(clients)))
 	}
 	if len(found) == 0 {
-		c.verbatim("Nothing is conspicuous about the use of memory.")
+		c.verbatim("No memory problems detected.")
 		return nil
 	}
 	c.verbatim(strings.Join(found, "\n"))

@@ -18,7 +18,7 @@ func migrateCommands() []*command {
 			keys: []keySpec{{access: a, first: 3, step: 1, find: migrateOne}, {access: a | incomplete, keyword: "keys", first: -2, last: -1, step: 1, find: migrateKeys}},
 			syntax: `host port:int key_or_empty_string:<key:key0 | empty_string=> destination-db:int timeout:int [COPY]^3.0.0 [REPLACE]^3.0.0 ` +
 				`[authentication:<"AUTH" password^4.0.7 | username_password:{"AUTH2" username password}^6.0.0>] ["KEYS" key:key1...]^3.0.6`,
-			cost: "That of DUMP and DEL here and of RESTORE there, for each key, and O(N) for sending them.",
+			cost: "DUMP and DEL on the source and RESTORE on the target for each key, plus O(N) for the transfer.",
 			past: []change{{"3.0.0", "`COPY` and `REPLACE`."}, {"3.0.6", "`KEYS`."}, {"4.0.7", "`AUTH`."}, {"6.0.0", "`AUTH2`."}},
 			sum:  "Moves keys to another server."},
 	}

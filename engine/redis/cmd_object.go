@@ -16,11 +16,11 @@ func objectCommands() []*command {
 			tips: []string{"nondeterministic_output"}, since: since, syntax: "key:key0", cost: "O(1)", sum: sum}
 	}
 	return []*command{
-		{name: "object", arity: -2, group: "generic", since: "2.2.3", cost: "That of the subcommand.", sum: "Commands that look at how a value is kept.", subs: []*command{
-			sub("encoding", "2.2.3", "Names the encoding of a value.", cmdOBJECTENCODING),
-			sub("freq", "4.0.0", "Tells a key's access frequency on a logarithmic scale.", cmdOBJECTFREQ),
-			sub("idletime", "2.2.3", "Tells how many seconds ago a key was last used.", cmdOBJECTIDLETIME),
-			sub("refcount", "2.2.3", "Tells how many keys share a value.", cmdOBJECTREFCOUNT),
+		{name: "object", arity: -2, group: "generic", since: "2.2.3", cost: "Depends on the subcommand.", sum: "Commands that inspect how a value is stored.", subs: []*command{
+			sub("encoding", "2.2.3", "Returns the encoding of a value.", cmdOBJECTENCODING),
+			sub("freq", "4.0.0", "Returns a key's access frequency on a logarithmic scale.", cmdOBJECTFREQ),
+			sub("idletime", "2.2.3", "Returns a key's idle time in seconds.", cmdOBJECTIDLETIME),
+			sub("refcount", "2.2.3", "Returns the reference count of a value.", cmdOBJECTREFCOUNT),
 			{name: "help", arity: 2, flags: loading | stale | free, cats: catKeyspace, since: "6.2.0", cost: "O(1)", sum: "Lists the subcommands.", run: cmdOBJECTHELP},
 		}},
 	}
@@ -115,7 +115,7 @@ func cmdOBJECTFREQ(c *client) error {
 // OBJECT HELP
 func cmdOBJECTHELP(c *client) error {
 	c.help(
-		"ENCODING <key>", "    Name the encoding of the value at <key>.",
+		"ENCODING <key>", "    Return the encoding of the value at <key>.",
 		"FREQ <key>", "    Access frequency of <key> on a logarithmic scale; needs an LFU policy.",
 		"IDLETIME <key>", "    Seconds since <key> was last used; needs a policy other than LFU.",
 		"REFCOUNT <key>", "    Number of references to the value at <key>.")

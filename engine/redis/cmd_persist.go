@@ -12,11 +12,11 @@ import (
 func persistCommands() []*command {
 	const f = admin | noscript | noAsyncLoading | free
 	return []*command{
-		{name: "bgrewriteaof", arity: 1, flags: f, group: "server", since: "1.0.0", cost: "O(1)", sum: "Writes the append-only file anew in the background.", run: cmdBGREWRITEAOF},
+		{name: "bgrewriteaof", arity: 1, flags: f, group: "server", since: "1.0.0", cost: "O(1)", sum: "Rewrites the append-only file in the background.", run: cmdBGREWRITEAOF},
 		{name: "bgsave", arity: -1, flags: f, group: "server", since: "1.0.0", syntax: "[operation:<SCHEDULE^3.2.2 | CANCEL^8.1.0>]", cost: "O(1)", past: []change{{"3.2.2", "`SCHEDULE`."}, {"8.1.0", "`CANCEL`, as in Valkey."}},
 			sum: "Writes a snapshot in the background.", run: cmdBGSAVE},
 		{name: "lastsave", arity: 1, flags: loading | stale | fast | free, cats: catAdmin | catDangerous, group: "server", since: "1.0.0", cost: "O(1)",
-			tips: []string{"nondeterministic_output"}, sum: "Tells when the last snapshot was written.", run: cmdLASTSAVE},
+			tips: []string{"nondeterministic_output"}, sum: "Returns the time of the last snapshot.", run: cmdLASTSAVE},
 		{name: "save", arity: 1, flags: f | noMulti, group: "server", since: "1.0.0", cost: "O(N), N being the number of keys", sum: "Writes a snapshot.", run: cmdSAVE},
 	}
 }

@@ -31,7 +31,7 @@ func pubsubCommands() []*command {
 			group: "pubsub", since: "2.0.0", syntax: "[pattern:pattern...]", cost: "O(N), N being the number of patterns", sum: "Ends subscriptions to patterns."},
 		{name: "sunsubscribe", arity: -1, flags: listen, keys: shards, run: cmdSUNSUBSCRIBE,
 			group: "pubsub", since: "7.0.0", syntax: "[shardchannel...]", cost: "O(N), N being the number of channels", sum: "Ends subscriptions to shard channels."},
-		{name: "pubsub", arity: -2, group: "pubsub", since: "2.8.0", sum: "Tells who is subscribed to what.", cost: "Depends on the subcommand.", subs: []*command{
+		{name: "pubsub", arity: -2, group: "pubsub", since: "2.8.0", sum: "Commands that inspect Pub/Sub subscriptions.", cost: "Depends on the subcommand.", subs: []*command{
 			{name: "channels", arity: -2, flags: ask, run: cmdPUBSUBCHANNELS, since: "2.8.0", syntax: "[pattern:pattern]",
 				cost: "O(N), N being the number of channels with subscribers", sum: "Lists the channels that have subscribers."},
 			{name: "numpat", arity: 2, flags: ask, run: cmdPUBSUBNUMPAT, since: "2.8.0", cost: "O(1)", sum: "Counts the patterns that have subscribers."},

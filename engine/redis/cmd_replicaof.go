@@ -67,7 +67,7 @@ func (c *client) changeRole(f func() error) {
 	e := c.e
 	run := func() {
 		if err := f(); err != nil {
-			e.log.Error("The server's role in replication cannot be changed", "error", err)
+			e.log.Error("Cannot change the server's replication role", "error", err)
 		}
 	}
 	if !c.entered {

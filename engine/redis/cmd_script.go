@@ -5,23 +5,23 @@ package redis
 import "github.com/cachesrv/cachesrv/engine/redis/script"
 
 func scriptCommands() []*command {
-	return []*command{{name: "script", arity: -2, group: "scripting", since: "2.6.0", cost: "That of the subcommand.", sum: "Commands for scripts.", subs: []*command{
+	return []*command{{name: "script", arity: -2, group: "scripting", since: "2.6.0", cost: "Depends on the subcommand.", sum: "Commands for scripts.", subs: []*command{
 		{name: "debug", arity: 3, flags: noscript | free, cats: catScripting, run: cmdSCRIPTDEBUG,
-			since: "3.2.0", syntax: "mode:<YES | SYNC | NO>", cost: "O(1)", sum: "Refuses the debugger, which this server does not have."},
+			since: "3.2.0", syntax: "mode:<YES | SYNC | NO>", cost: "O(1)", sum: "Returns an error: this server has no Lua debugger."},
 		{name: "exists", arity: -3, flags: noscript | free, cats: catScripting, run: cmdSCRIPTEXISTS,
 			tips:  []string{"request_policy:all_shards", "response_policy:agg_logical_and"},
-			since: "2.6.0", syntax: "sha1...", cost: "O(N), N being the number of digests", sum: "Tells which scripts are cached."},
+			since: "2.6.0", syntax: "sha1...", cost: "O(N), N being the number of digests", sum: "Checks which scripts are cached."},
 		{name: "flush", arity: -2, flags: noscript | free | applied, cats: catScripting, run: cmdSCRIPTFLUSH,
 			tips:  []string{"request_policy:all_nodes", "response_policy:all_succeeded"},
 			since: "2.6.0", syntax: "[async:<ASYNC | SYNC>]^6.2.0", cost: "O(N), N being the number of cached scripts",
-			past: []change{{"6.2.0", "`ASYNC` and `SYNC`."}}, sum: "Forgets all scripts."},
+			past: []change{{"6.2.0", "`ASYNC` and `SYNC`."}}, sum: "Removes all scripts from the cache."},
 		{name: "help", arity: 2, flags: loading | stale | free, cats: catScripting, run: cmdSCRIPTHELP, since: "5.0.0", cost: "O(1)", sum: "Lists the subcommands."},
 		{name: "kill", arity: 2, flags: noscript | allowBusy | free, cats: catScripting, run: cmdSCRIPTKILL,
 			tips:  []string{"request_policy:all_shards", "response_policy:one_succeeded"},
-			since: "2.6.0", cost: "O(1)", sum: "Ends a script that has not written yet."},
+			since: "2.6.0", cost: "O(1)", sum: "Terminates a running script that has not written yet."},
 		{name: "load", arity: 3, flags: noscript | stale | free | applied, cats: catScripting, run: cmdSCRIPTLOAD,
 			tips:  []string{"request_policy:all_nodes", "response_policy:all_succeeded"},
-			since: "2.6.0", syntax: "script", cost: "O(N), N being the length of the script", sum: "Puts a script into the cache."},
+			since: "2.6.0", syntax: "script", cost: "O(N), N being the length of the script", sum: "Loads a script into the cache."},
 		{name: "show", arity: 3, flags: noscript | stale | free, cats: catScripting, run: cmdSCRIPTSHOW,
 			since: "8.0.0", syntax: "sha1", cost: "O(1)", sum: "Shows a cached script; as in Valkey."},
 	}}}
@@ -102,12 +102,12 @@ func cmdSCRIPTHELP(c *client) error {
 		"EXISTS <sha1> [<sha1> ...]",
 		"    Return information about the existence of the scripts in the script cache.",
 		"FLUSH [ASYNC|SYNC]",
-		"    Forget all scripts of the cache.",
+		"    Remove all scripts from the script cache.",
 		"KILL",
 		"    Kill the currently executing Lua script.",
 		"LOAD <script>",
 		"    Load a script into the scripts cache without executing it.",
 		"SHOW <sha1>",
-		"    Text of a script of the cache.")
+		"    Return the source of a cached script.")
 	return nil
 }

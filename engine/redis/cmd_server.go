@@ -24,16 +24,16 @@ func serverCommands() []*command {
 		{name: "info", arity: -1, flags: loading | stale | free, cats: catDangerous, run: cmdINFO,
 			tips:  []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
 			group: "server", since: "1.0.0", syntax: "[section...]", cost: "O(1)", past: []change{{"7.0.0", "Several sections."}},
-			sum: "Tells about the server's state and statistics."},
+			sum: "Returns server information and statistics."},
 		{name: "lolwut", arity: -1, flags: readonly | fast, run: cmdLOLWUT,
-			group: "server", since: "5.0.0", syntax: `["VERSION" version:int]`, sum: "Names the version."},
+			group: "server", since: "5.0.0", syntax: `["VERSION" version:int]`, sum: "Returns the version."},
 		{name: "shutdown", arity: -1, flags: admin | noscript | loading | stale | noMulti | allowBusy | free, run: cmdSHUTDOWN,
 			group: "server", since: "1.0.0", syntax: "[nosave_save:<NOSAVE | SAVE>] [NOW]^7.0.0 [FORCE]^7.0.0 [SAFE]^9.0.0 [FAILOVER]^9.0.0 [ABORT]^7.0.0",
-			cost: "O(1)", past: []change{{"7.0.0", "`NOW`, `FORCE` and `ABORT`."}, {"9.0.0", "`SAFE` and `FAILOVER`, as in Valkey."}}, sum: "Ends the server."},
+			cost: "O(1)", past: []change{{"7.0.0", "`NOW`, `FORCE` and `ABORT`."}, {"9.0.0", "`SAFE` and `FAILOVER`, as in Valkey."}}, sum: "Shuts down the server."},
 		{name: "swapdb", arity: 3, flags: write | fast, cats: catKeyspace | catDangerous, run: cmdSWAPDB,
-			group: "server", since: "4.0.0", syntax: "index1:int index2:int", cost: "O(1)", sum: "Exchanges two databases."},
+			group: "server", since: "4.0.0", syntax: "index1:int index2:int", cost: "O(1)", sum: "Swaps two databases."},
 		{name: "time", arity: 1, flags: loading | stale | fast | free, run: cmdTIME, tips: []string{"nondeterministic_output"},
-			group: "server", since: "2.6.0", cost: "O(1)", sum: "Tells the server's time."},
+			group: "server", since: "2.6.0", cost: "O(1)", sum: "Returns the server's time."},
 	}
 }
 

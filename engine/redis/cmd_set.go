@@ -24,7 +24,7 @@ func msetexRow() *command {
 	return &command{name: "msetex", arity: -4, flags: write | denyoom, cats: catString, run: cmdMSETEX,
 		keys:  []keySpec{{access: ow | updates, first: 1, step: 2, counted: true}},
 		tips:  []string{"request_policy:multi_shard", "response_policy:all_succeeded"},
-		group: "string", since: "9.1.0", cost: "O(N), N being the number of keys", sum: "Sets the values of several keys, all at once, with an expiry if wanted; as in Valkey.",
+		group: "string", since: "9.1.0", cost: "O(N), N being the number of keys", sum: "Atomically sets the values of several keys, optionally with an expiry; as in Valkey.",
 		syntax: "numkeys:int data:{key:key0 value}... [condition:<NX | XX>] [expiration:<" + exOptions + "KEEPTTL>]"}
 }
 

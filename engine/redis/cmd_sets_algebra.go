@@ -16,21 +16,21 @@ func algebraCommands() []*command {
 	const smallest = "O(N*M), N being the number of members of the smallest set, M the number of sets"
 	return []*command{
 		{name: "sdiff", arity: -2, flags: readonly, cats: catSet, keys: allKeys(ro | reads), run: cmdSDIFF, tips: anyOrder,
-			group: "set", since: "1.0.0", syntax: "key:key0...", cost: all, sum: "Lists what is in the first set and in none of the others."},
+			group: "set", since: "1.0.0", syntax: "key:key0...", cost: all, sum: "Returns the difference between the first set and the others."},
 		{name: "sdiffstore", arity: -3, flags: write | denyoom, cats: catSet, keys: toAll(ow|updates, ro|reads), run: cmdSDIFFSTORE,
 			group: "set", since: "1.0.0", syntax: "destination:key0 key:key1...", cost: all,
-			sum: "Stores what is in the first set and in none of the others."},
+			sum: "Stores the difference between the first set and the others."},
 		{name: "sinter", arity: -2, flags: readonly, cats: catSet, keys: allKeys(ro | reads), run: cmdSINTER, tips: anyOrder,
-			group: "set", since: "1.0.0", syntax: "key:key0...", cost: smallest, sum: "Lists what is in all of the sets."},
+			group: "set", since: "1.0.0", syntax: "key:key0...", cost: smallest, sum: "Returns the intersection of sets."},
 		{name: "sintercard", arity: -3, flags: readonly, cats: catSet, keys: countedAt(1, ro|reads), run: cmdSINTERCARD,
 			group: "set", since: "7.0.0", syntax: `numkeys:int key:key0... ["LIMIT" limit:int]`, cost: smallest,
-			sum: "Counts what is in all of the sets, up to a limit."},
+			sum: "Counts the members of the intersection of sets, up to a limit."},
 		{name: "sinterstore", arity: -3, flags: write | denyoom, cats: catSet, keys: toAll(rw|updates, ro|reads), run: cmdSINTERSTORE,
-			group: "set", since: "1.0.0", syntax: "destination:key0 key:key1...", cost: smallest, sum: "Stores what is in all of the sets."},
+			group: "set", since: "1.0.0", syntax: "destination:key0 key:key1...", cost: smallest, sum: "Stores the intersection of sets."},
 		{name: "sunion", arity: -2, flags: readonly, cats: catSet, keys: allKeys(ro | reads), run: cmdSUNION, tips: anyOrder,
-			group: "set", since: "1.0.0", syntax: "key:key0...", cost: all, sum: "Lists what is in any of the sets."},
+			group: "set", since: "1.0.0", syntax: "key:key0...", cost: all, sum: "Returns the union of sets."},
 		{name: "sunionstore", arity: -3, flags: write | denyoom, cats: catSet, keys: toAll(ow|updates, ro|reads), run: cmdSUNIONSTORE,
-			group: "set", since: "1.0.0", syntax: "destination:key0 key:key1...", cost: all, sum: "Stores what is in any of the sets."},
+			group: "set", since: "1.0.0", syntax: "destination:key0 key:key1...", cost: all, sum: "Stores the union of sets."},
 	}
 }
 

@@ -16,13 +16,13 @@ import (
 
 func slotMoveRows() []*command {
 	row := func(name string, arity int, syntax, sum string, run func(*client) error) *command {
-		return &command{name: name, arity: arity, flags: admin | stale | noAsyncLoading | free, since: "9.0.0", syntax: syntax, cost: "O(N), N being the number of slots and moves", sum: sum, run: run}
+		return &command{name: name, arity: arity, flags: admin | stale | noAsyncLoading | free, since: "9.0.0", syntax: syntax, cost: "O(N), N being the number of slots and migrations", sum: sum, run: run}
 	}
 	return []*command{
-		row("migrateslots", -4, `migration:{"SLOTSRANGE" start-slot_end-slot:{start-slot:int end-slot:int}... "NODE" node-id}...`, "Moves ranges of slots from this node to others.", inCluster(cmdCLUSTERMIGRATESLOTS)),
-		row("getslotmigrations", 2, "", "Lists moves of slots from and to this node.", inCluster(cmdCLUSTERGETSLOTMIGRATIONS)),
-		row("cancelslotmigrations", 2, "", "Calls all moves of slots from this node off.", inCluster(cmdCLUSTERCANCELSLOTMIGRATIONS)),
-		row("syncslots", -3, "subcommand:<GIVE | ACK> move [question:int]", "What the target of a move asks its source.", cmdCLUSTERSYNCSLOTS),
+		row("migrateslots", -4, `migration:{"SLOTSRANGE" start-slot_end-slot:{start-slot:int end-slot:int}... "NODE" node-id}...`, "Migrates slot ranges from this node to other nodes.", inCluster(cmdCLUSTERMIGRATESLOTS)),
+		row("getslotmigrations", 2, "", "Lists the slot migrations from and to this node.", inCluster(cmdCLUSTERGETSLOTMIGRATIONS)),
+		row("cancelslotmigrations", 2, "", "Cancels all slot migrations from this node.", inCluster(cmdCLUSTERCANCELSLOTMIGRATIONS)),
+		row("syncslots", -3, "subcommand:<GIVE | ACK> move [question:int]", "Internal command that the target of a slot migration sends to the source.", cmdCLUSTERSYNCSLOTS),
 	}
 }
 
@@ -259,5 +259,5 @@ var (
 	errMoveDown      error = replyError("ERR Target node does not answer.")
 	errMoveSelf      error = replyError("ERR Target node can not be this node.")
 	errNoMoves       error = replyError("ERR No migrations ongoing")
-	errNoSuchMove    error = replyError("ERR there is no such move from here")
+	errNoSuchMove    error = replyError("ERR no such slot migration from this node")
 )

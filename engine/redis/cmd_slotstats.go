@@ -14,7 +14,7 @@ import (
 func slotStatsRow() *command {
 	return &command{name: "slot-stats", arity: -4, flags: loading | stale, since: "8.0.0", tips: []string{"nondeterministic_output", "request_policy:all_shards"},
 		syntax: `filter:<"SLOTSRANGE" slotsrange:{start-slot:int end-slot:int} | "ORDERBY" orderby:{metric ["LIMIT" limit:int] [order:<ASC | DESC>]}>`,
-		cost:   "O(N), N being the number of slots; O(N*log(N)) with `ORDERBY`", sum: "Tells how many keys slots have, and what their requests cost.", run: inCluster(cmdCLUSTERSLOTSTATS)}
+		cost:   "O(N), N being the number of slots; O(N*log(N)) with `ORDERBY`", sum: "Returns key counts and resource usage per slot.", run: inCluster(cmdCLUSTERSLOTSTATS)}
 }
 
 type slotMetric struct {

@@ -13,14 +13,14 @@ func sortCommands() []*command {
 	const syntax = `key:key0 ["BY" by-pattern:pattern] [limit:{"LIMIT" offset:int count:int}] ["GET" get-pattern:pattern+...] [order:<ASC | DESC>] [sorting=ALPHA]`
 	of := catSet | catSortedSet | catList | catDangerous
 	keys := []keySpec{{access: ro | reads, first: 1, step: 1},
-		{notes: "what `BY` and `GET` read follows from the elements", access: ro | reads, find: func([][]byte) (int, int, bool) { return 0, 0, false }}}
-	store := keySpec{notes: "behind `STORE`, which may stand anywhere", access: ow | updates, find: storeAt}
+		{notes: "the keys that `BY` and `GET` read depend on the elements", access: ro | reads, find: func([][]byte) (int, int, bool) { return 0, 0, false }}}
+	store := keySpec{notes: "follows `STORE`, which may appear anywhere", access: ow | updates, find: storeAt}
 	return []*command{
 		{name: "sort", arity: -2, flags: write | denyoom, cats: of, keys: append(keys[:2:2], store), roams: sortRoams, run: cmdSORT,
 			group: "generic", since: "1.0.0", syntax: syntax + ` ["STORE" destination:key2]`, cost: cost,
-			sum: "Sorts the elements of a list, set or sorted set, and replies or stores them."},
+			sum: "Sorts the elements of a list, set or sorted set, and returns or stores them."},
 		{name: "sort_ro", arity: -2, flags: readonly, cats: of, keys: keys, roams: sortRoams, run: cmdSORT,
-			group: "generic", since: "7.0.0", syntax: syntax, cost: cost, sum: "Sorts the elements of a list, set or sorted set; it can store nothing."},
+			group: "generic", since: "7.0.0", syntax: syntax, cost: cost, sum: "Sorts the elements of a list, set or sorted set; read-only."},
 	}
 }
 

@@ -14,16 +14,16 @@ func streamGroupRow() *command {
 			cost: "O(1)", sum: sum, run: run}
 	}
 	const idSyntax = ` id:<id | new_id="$">`
-	create := sub("create", -5, denyoom, rw|inserts, "5.0.0", idSyntax+` [MKSTREAM] ["ENTRIESREAD" entries_read:int]`, "Makes a group.", cmdXGROUPCREATE)
+	create := sub("create", -5, denyoom, rw|inserts, "5.0.0", idSyntax+` [MKSTREAM] ["ENTRIESREAD" entries_read:int]`, "Creates a consumer group.", cmdXGROUPCREATE)
 	create.past = []change{{"7.0.0", "`ENTRIESREAD`."}}
-	setid := sub("setid", -5, 0, rw|updates, "5.0.0", idSyntax+` ["ENTRIESREAD" entries_read:int]`, "Sets up to where a group has read.", cmdXGROUPSETID)
+	setid := sub("setid", -5, 0, rw|updates, "5.0.0", idSyntax+` ["ENTRIESREAD" entries_read:int]`, "Sets the last delivered ID of a consumer group.", cmdXGROUPSETID)
 	setid.past = []change{{"7.0.0", "`ENTRIESREAD`."}}
-	destroy := sub("destroy", 4, 0, rw|deletes, "5.0.0", "", "Drops a group.", cmdXGROUPDESTROY)
+	destroy := sub("destroy", 4, 0, rw|deletes, "5.0.0", "", "Deletes a consumer group.", cmdXGROUPDESTROY)
 	destroy.cost = "O(N), N being the number of its pending entries"
-	return &command{name: "xgroup", arity: -2, group: "stream", since: "5.0.0", cost: "That of the subcommand.", sum: "Commands about groups of consumers.", subs: []*command{
+	return &command{name: "xgroup", arity: -2, group: "stream", since: "5.0.0", cost: "Depends on the subcommand.", sum: "Commands for consumer groups.", subs: []*command{
 		create,
-		sub("createconsumer", 5, denyoom, rw|inserts, "6.2.0", " consumername", "Makes a consumer.", cmdXGROUPCREATECONSUMER),
-		sub("delconsumer", 5, 0, rw|deletes, "5.0.0", " consumername", "Drops a consumer with its pending entries, and tells how many those were.", cmdXGROUPDELCONSUMER),
+		sub("createconsumer", 5, denyoom, rw|inserts, "6.2.0", " consumername", "Creates a consumer.", cmdXGROUPCREATECONSUMER),
+		sub("delconsumer", 5, 0, rw|deletes, "5.0.0", " consumername", "Deletes a consumer with its pending entries, and returns their number.", cmdXGROUPDELCONSUMER),
 		destroy, setid,
 		{name: "help", arity: 2, flags: loading | stale | free, cats: catStream, since: "5.0.0", cost: "O(1)", sum: "Lists the subcommands.", run: cmdXGROUPHELP},
 	}}
@@ -223,19 +223,19 @@ func cmdXGROUPDELCONSUMER(c *client) error {
 func cmdXGROUPHELP(c *client) error {
 	c.help(
 		"CREATE <key> <groupname> <id|$> [option]",
-		"    Makes a group that reads what comes after the id. Options are:",
+		"    Creates a consumer group that reads the entries after the ID. Options are:",
 		"    * MKSTREAM",
-		"      Makes the stream, without entries, if there is none.",
+		"      Creates an empty stream if the key does not exist.",
 		"    * ENTRIESREAD entries_read",
 		"      Sets how many entries the group has read.",
 		"CREATECONSUMER <key> <groupname> <consumer>",
-		"    Makes a consumer.",
+		"    Creates a consumer.",
 		"DELCONSUMER <key> <groupname> <consumer>",
-		"    Drops a consumer and what it has pending.",
+		"    Deletes a consumer and its pending entries.",
 		"DESTROY <key> <groupname>",
-		"    Drops a group.",
+		"    Deletes a consumer group.",
 		"SETID <key> <groupname> <id|$> [ENTRIESREAD entries_read]",
-		"    Sets up to where the group has read.",
+		"    Sets the last delivered ID of the group.",
 	)
 	return nil
 }

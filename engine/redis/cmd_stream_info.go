@@ -21,7 +21,7 @@ func streamInfoRow() *command {
 	info := sub("stream", -3, ` ["FULL" full:{["COUNT" count:int]}]`, "Describes a stream.", cmdXINFOSTREAM)
 	info.past = []change{{"6.0.0", "`FULL`."}, {"7.0.0", "The fields `max-deleted-entry-id`, `entries-added`, `recorded-first-entry-id`, `entries-read` and `lag`."},
 		{"7.2.0", "The fields `active-time` and `seen-time`."}, {"8.6.0", "The fields that begin with `idmp`, `pids` and `iids`."}, {"8.8.0", "The field `nacked-count`."}}
-	return &command{name: "xinfo", arity: -2, group: "stream", since: "5.0.0", cost: "That of the subcommand.", sum: "Commands that describe streams.", subs: []*command{
+	return &command{name: "xinfo", arity: -2, group: "stream", since: "5.0.0", cost: "Depends on the subcommand.", sum: "Commands that describe streams.", subs: []*command{
 		consumers, groups, info,
 		{name: "help", arity: 2, flags: loading | stale | free, cats: catStream, since: "5.0.0", cost: "O(1)", sum: "Lists the subcommands.", run: cmdXINFOHELP},
 	}}

@@ -16,13 +16,13 @@ func trackingSubcommands() []*command {
 		return &command{name: name, arity: arity, flags: plain, cats: catConnection, since: since, syntax: syntax, cost: "O(1)", sum: sum, run: run}
 	}
 	on := sub("tracking", -3, "6.0.0", `status:<ON | OFF> ["REDIRECT" client-id:int] ["PREFIX" prefix+...] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]`,
-		"Says whether the connection is told of changes of the keys it has read.", cmdCLIENTTRACKING)
+		"Enables or disables invalidation messages for client-side caching.", cmdCLIENTTRACKING)
 	on.cost = "O(1), and O(N) for N prefixes."
 	return []*command{
-		sub("caching", 3, "6.0.0", "mode:<YES | NO>", "Says whether the keys of the next command are tracked.", cmdCLIENTCACHING),
-		sub("getredir", 2, "6.0.0", "", "Tells the number of the connection that gets the invalidations.", cmdCLIENTGETREDIR),
+		sub("caching", 3, "6.0.0", "mode:<YES | NO>", "Sets whether the keys of the next command are tracked.", cmdCLIENTCACHING),
+		sub("getredir", 2, "6.0.0", "", "Returns the ID of the connection that receives the invalidations.", cmdCLIENTGETREDIR),
 		on,
-		sub("trackinginfo", 2, "6.2.0", "", "Tells how keys are tracked for the connection.", cmdCLIENTTRACKINGINFO),
+		sub("trackinginfo", 2, "6.2.0", "", "Returns the connection's tracking settings.", cmdCLIENTTRACKINGINFO),
 	}
 }
 

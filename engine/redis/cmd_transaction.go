@@ -8,15 +8,15 @@ func transactionCommands() []*command {
 	const first = noscript | loading | stale | fast | allowBusy
 	return []*command{
 		{name: "multi", arity: 1, flags: first | free | immediate, cats: catTransaction, run: cmdMULTI,
-			group: "transactions", since: "1.2.0", cost: "O(1)", sum: "Begins a transaction: requests are kept until EXEC."},
+			group: "transactions", since: "1.2.0", cost: "O(1)", sum: "Starts a transaction: commands are queued until EXEC."},
 		{name: "exec", arity: 1, flags: noscript | loading | stale | quiet | immediate, cats: catTransaction, run: cmdEXEC,
-			group: "transactions", since: "1.2.0", cost: "that of the transaction's requests", sum: "Runs the requests of a transaction as one step."},
+			group: "transactions", since: "1.2.0", cost: "Depends on the queued commands.", sum: "Atomically runs the queued commands of a transaction."},
 		{name: "discard", arity: 1, flags: first | free | immediate, cats: catTransaction, run: cmdDISCARD,
-			group: "transactions", since: "2.0.0", cost: "O(N) in the number of requests", sum: "Drops a transaction."},
+			group: "transactions", since: "2.0.0", cost: "O(N) in the number of queued commands", sum: "Discards a transaction."},
 		{name: "watch", arity: -2, flags: first | immediate, cats: catTransaction, keys: allKeys(ro), run: cmdWATCH,
-			group: "transactions", since: "2.2.0", syntax: "key:key+", cost: "O(1) per key", sum: "Makes the next transaction depend on keys not changing until then."},
+			group: "transactions", since: "2.2.0", syntax: "key:key+", cost: "O(1) per key", sum: "Watches keys: the next transaction aborts if any of them changes."},
 		{name: "unwatch", arity: 1, flags: first | free, cats: catTransaction, run: cmdUNWATCH,
-			group: "transactions", since: "2.2.0", cost: "O(1)", sum: "Forgets all watched keys."},
+			group: "transactions", since: "2.2.0", cost: "O(1)", sum: "Unwatches all keys."},
 	}
 }
 

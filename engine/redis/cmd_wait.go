@@ -7,10 +7,10 @@ import "github.com/cachesrv/cachesrv/engine/redis/resp"
 func waitCommands() []*command {
 	return []*command{
 		{name: "wait", arity: 3, flags: blocking, cats: catConnection, run: cmdWAIT, late: lateWAIT, tips: []string{"request_policy:all_shards", "response_policy:agg_min"},
-			group: "generic", since: "3.0.0", syntax: "numreplicas:int timeout:int", cost: "O(1)", sum: "Waits until replicas have what the connection wrote."},
+			group: "generic", since: "3.0.0", syntax: "numreplicas:int timeout:int", cost: "O(1)", sum: "Waits until replicas have acknowledged the connection's writes."},
 		{name: "waitaof", arity: 4, flags: blocking, cats: catConnection, run: cmdWAITAOF, late: lateWAITAOF, tips: []string{"request_policy:all_shards", "response_policy:agg_min"},
 			group: "generic", since: "7.2.0", syntax: "numlocal:int numreplicas:int timeout:int", cost: "O(1)",
-			sum: "Waits until what the connection wrote is in the log on disk, here or on replicas."},
+			sum: "Waits until the connection's writes are synced to the append-only file, locally or on replicas."},
 	}
 }
 
@@ -77,7 +77,7 @@ func lateWAITAOF(b *blocked) []byte { return b.c.e.acks(b.pos, true).appendTo(b.
 // unblockRow is CLIENT UNBLOCK's.
 func unblockRow() *command {
 	return &command{name: "unblock", arity: -3, flags: noscript | loading | stale | free | admin, cats: catConnection, since: "5.0.0",
-		syntax: "client-id:int [timeout_error:<TIMEOUT | ERROR>]", cost: "O(1)", sum: "Ends the wait of a blocked connection.", run: cmdCLIENTUNBLOCK}
+		syntax: "client-id:int [timeout_error:<TIMEOUT | ERROR>]", cost: "O(1)", sum: "Unblocks a blocked connection.", run: cmdCLIENTUNBLOCK}
 }
 
 // CLIENT UNBLOCK client-id [TIMEOUT | ERROR]

@@ -29,13 +29,13 @@ func zalgebraCommands() []*command {
 			group: "sorted-set", since: since, syntax: "destination:key0 numkeys:int key:key1..." + syntax, cost: cost, sum: sum}
 	}
 	return []*command{
-		row("zdiff", -3, "6.2.0", " [WITHSCORES]", diff, "Reads the members of one sorted set that no other has.", cmdZDIFF),
-		row("zinter", -3, "6.2.0", options+" [WITHSCORES]", inter, "Reads the members that all of several sorted sets have.", cmdZINTER),
-		row("zintercard", -3, "7.0.0", ` ["LIMIT" limit:int]`, "O(N K), N being the size of the smallest of K inputs", "Counts the members that all of several sorted sets have.", cmdZINTERCARD),
-		row("zunion", -3, "6.2.0", options+" [WITHSCORES]", union, "Reads the members that any of several sorted sets has.", cmdZUNION),
-		store("zdiffstore", "6.2.0", "", diff, "Stores the members of one sorted set that no other has.", cmdZDIFFSTORE),
-		store("zinterstore", "2.0.0", options, inter, "Stores the members that all of several sorted sets have.", cmdZINTERSTORE),
-		store("zunionstore", "2.0.0", options, union, "Stores the members that any of several sorted sets has.", cmdZUNIONSTORE),
+		row("zdiff", -3, "6.2.0", " [WITHSCORES]", diff, "Returns the difference between the first sorted set and the others.", cmdZDIFF),
+		row("zinter", -3, "6.2.0", options+" [WITHSCORES]", inter, "Returns the intersection of sorted sets.", cmdZINTER),
+		row("zintercard", -3, "7.0.0", ` ["LIMIT" limit:int]`, "O(N K), N being the size of the smallest of K inputs", "Counts the members of the intersection of sorted sets.", cmdZINTERCARD),
+		row("zunion", -3, "6.2.0", options+" [WITHSCORES]", union, "Returns the union of sorted sets.", cmdZUNION),
+		store("zdiffstore", "6.2.0", "", diff, "Stores the difference between the first sorted set and the others.", cmdZDIFFSTORE),
+		store("zinterstore", "2.0.0", options, inter, "Stores the intersection of sorted sets.", cmdZINTERSTORE),
+		store("zunionstore", "2.0.0", options, union, "Stores the union of sorted sets.", cmdZUNIONSTORE),
 	}
 }
 

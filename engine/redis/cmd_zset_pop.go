@@ -15,17 +15,17 @@ func zpopCommands() []*command {
 	return []*command{
 		{name: "zmpop", arity: -4, flags: write, cats: catSortedSet, keys: countedAt(1, rw|reads|deletes), run: cmdZMPOP,
 			group: "sorted-set", since: "7.0.0", syntax: `numkeys:int key:key0... where:<MIN | MAX> ["COUNT" count:int]`,
-			cost: "O(K + M log N) for M of N members and K keys", sum: "Removes the members at one end of the first sorted set that there is."},
+			cost: "O(K + M log N) for M of N members and K keys", sum: "Pops the highest- or lowest-scoring members of the first non-empty sorted set."},
 		{name: "zpopmax", arity: -2, flags: write | fast, cats: catSortedSet, keys: oneKey(rw | reads | deletes), run: cmdZPOPMAX,
 			group: "sorted-set", since: "5.0.0", syntax: "key:key0 [count:int]", cost: cost, sum: "Removes the members with the highest scores."},
 		{name: "zpopmin", arity: -2, flags: write | fast, cats: catSortedSet, keys: oneKey(rw | reads | deletes), run: cmdZPOPMIN,
 			group: "sorted-set", since: "5.0.0", syntax: "key:key0 [count:int]", cost: cost, sum: "Removes the members with the lowest scores."},
 		{name: "zrandmember", arity: -2, flags: readonly, cats: catSortedSet, keys: oneKey(ro | reads), run: cmdZRANDMEMBER, tips: []string{"nondeterministic_output"},
 			group: "sorted-set", since: "6.2.0", syntax: "key:key0 [options:{count:int [WITHSCORES]}]", cost: "O(N), N being the number of members returned",
-			sum: "Reads members by chance."},
+			sum: "Returns random members."},
 		{name: "zscan", arity: -3, flags: readonly, cats: catSortedSet, keys: oneKey(ro | reads), run: cmdZSCAN, tips: []string{"nondeterministic_output"},
 			group: "sorted-set", since: "2.8.0", syntax: `key:key0 cursor:int ["MATCH" pattern:pattern] ["COUNT" count:int] [NOSCORES]^8.0.0`,
-			cost: "O(1) a call, O(N) for the N members in all", sum: "Walks over the members, a few at each call."},
+			cost: "O(1) per call, O(N) for a full iteration over N members", sum: "Incrementally iterates over the members."},
 	}
 }
 

@@ -333,7 +333,7 @@ func (c *client) execute(cmd *command) error {
 }
 
 // errHeld is for the dispatcher alone: what the request needs is held for long, so it comes again when that is free.
-var errHeld error = replyError("BUSY the keys are held by a script")
+var errHeld error = replyError("BUSY the keys are locked by a script")
 
 // awaitStore suspends the connection until the store, or what is held for long of it, is free; the request then comes again. While a script is
 // overdue there is an error instead.
@@ -453,6 +453,6 @@ func (c *client) crossProtocol() {
 	c.stopped = true
 	c.conn.Kill("HTTP request")
 	if c.e.attacks.due(time.Minute) {
-		c.e.log.Warn("Possible SECURITY ATTACK detected. Somebody sends POST or Host: commands, most likely to reach this server by way of a web browser. The connection was closed", "client", addr(c.conn.Remote()))
+		c.e.log.Warn("Possible SECURITY ATTACK detected. A client sent POST or Host: commands, most likely a cross-protocol attack through a web browser. The connection was closed", "client", addr(c.conn.Remote()))
 	}
 }

@@ -48,7 +48,7 @@ var (
 	errOutOfRange     error = replyError("ERR value is out of range")
 	errOffset         error = replyError("ERR offset is out of range")
 	errTooLong        error = replyError("ERR string exceeds maximum allowed size (proto-max-bulk-len)")
-	errReplyTooLong   error = replyError("ERR the reply would be too long; ask for less at once")
+	errReplyTooLong   error = replyError("ERR the reply would be too long; request fewer elements")
 	errMonitorDenied  error = replyError("ERR MONITOR isn't allowed for DENY BLOCKING client")
 	errMonitorData    error = replyError("ERR Replica can't interact with the keyspace")
 	errOOM            error = replyError("OOM command not allowed when used memory > 'maxmemory'.")

@@ -4,10 +4,10 @@ package redis
 
 var (
 	errFewReplicas     error = replyError("NOREPLICAS Not enough good replicas to write.")
-	errGroupDecides    error = replyError("ERR The members of this server's group choose its primary. FAILOVER, sent to the primary, has a replica take over.")
+	errGroupDecides    error = replyError("ERR This server is in a group, which elects its primary. To promote a replica, send FAILOVER to the primary.")
 	errNotPrimary      error = replyError("READONLY This server is not the primary of its group at the moment.")
 	errGroupFailover   error = replyError("ERR In a group, FAILOVER takes TO host port and TIMEOUT milliseconds")
-	errArbiter         error = replyError("ERR This is an arbiter of a group: it has no data. SENTINEL get-master-addr-by-name tells where the primary is.")
+	errArbiter         error = replyError("ERR This node is an arbiter and holds no data. Use SENTINEL get-master-addr-by-name to find the primary.")
 	errPendingOutput   error = replyError("ERR SYNC and PSYNC are invalid with pending output")
 	errNotInStep       error = replyError("NOMASTERLINK Can't SYNC while not connected with my master")
 	errHandingOver     error = replyError("NOMASTERLINK Can't SYNC while failing over")

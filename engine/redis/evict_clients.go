@@ -96,7 +96,7 @@ func (e *Engine) evictClients(limit int64, mine *engine.Conn) (gone bool) {
 		}
 		total -= h.mem
 		e.evictedClients.Add(1)
-		e.log.Warn("connection ended: maxmemory-clients reached", "client", addr(h.conn.Remote()), "bytes", h.mem)
+		e.log.Warn("connection closed: maxmemory-clients reached", "client", addr(h.conn.Remote()), "bytes", h.mem)
 		h.c.setBit(bitClosing, true)
 		h.conn.Kill("maxmemory-clients")
 		gone = gone || h.conn == mine

@@ -9,7 +9,7 @@ import (
 )
 
 var configRows = []infoRow{
-	stat.Gauge("config_maxclients", "Connection limit in force.", "", func(r *reading) any { return r.e.maxClients() }),
+	stat.Gauge("config_maxclients", "Effective connection limit.", "", func(r *reading) any { return r.e.maxClients() }),
 	stat.Gauge("config_maxmemory", "Memory limit in bytes; 0 if there is none.", "", func(r *reading) any { return r.e.store.MaxMemory() }),
 }
 

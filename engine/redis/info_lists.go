@@ -21,7 +21,7 @@ var commandRows = each[rowTotals]{prefix: "cmdstat_", label: "cmd", visit: func(
 	}
 }, rows: []stat.Row[rowTotals]{
 	stat.Counter("calls", "Calls of a command.", "commands_total", func(t rowTotals) any { return t.calls }),
-	stat.Counter("usec", "How long a command has run in all.", "commands_duration_seconds_total", func(t rowTotals) any {
+	stat.Counter("usec", "Total execution time of a command.", "commands_duration_seconds_total", func(t rowTotals) any {
 		return stat.Shown{Text: strconv.FormatInt(t.nanos/1000, 10), Value: float64(t.nanos) / 1e9}
 	}),
 	stat.Text("usec_per_call", func(t rowTotals) any { return digits(float64(t.nanos)/1000/float64(max(t.calls, 1)), 2) }),
@@ -41,7 +41,7 @@ var errorRows = each[int64]{prefix: "errorstat_", label: "err", visit: func(r *r
 		}
 	}
 }, rows: []stat.Row[int64]{
-	stat.Counter("count", "Error replies by their first word.", "errors_total", func(n int64) any { return n }),
+	stat.Counter("count", "Error replies, by error prefix.", "errors_total", func(n int64) any { return n }),
 }}
 
 // databaseFigures are those of one database that holds keys.
@@ -63,8 +63,8 @@ var databaseRows = each[databaseFigures]{label: "db", visit: func(r *reading, on
 	}
 }, rows: []stat.Row[databaseFigures]{
 	stat.Gauge("keys", "Keys of a database.", "db_keys", func(f databaseFigures) any { return f.keys }),
-	stat.Gauge("expires", "Keys of a database that expire.", "db_keys_expiring", func(f databaseFigures) any { return f.expiring }),
-	stat.Gauge("avg_ttl", "How long the keys of a database that expire have left in the mean.", "db_avg_ttl_seconds", func(f databaseFigures) any {
+	stat.Gauge("expires", "Keys of a database that have a TTL.", "db_keys_expiring", func(f databaseFigures) any { return f.expiring }),
+	stat.Gauge("avg_ttl", "Average TTL of the keys of a database that have one.", "db_avg_ttl_seconds", func(f databaseFigures) any {
 		return stat.Shown{Text: strconv.FormatInt(f.ttl, 10), Value: float64(f.ttl) / 1000}
 	}),
 }}
@@ -109,7 +109,7 @@ func (s latencyRows) samples(r *reading, give func(stat.Sample)) {
 	}
 	s.each(r, func(cmd *command, shares []float64, times []time.Duration) {
 		for i := range shares {
-			give(stat.Sample{Name: "latency_percentiles_usec", Kind: stat.KindGauge, Help: "Microseconds within which a share of a command's calls ended.",
+			give(stat.Sample{Name: "latency_percentiles_usec", Kind: stat.KindGauge, Help: "Latency percentiles of a command in microseconds.",
 				Labels: []stat.Label{{Name: "cmd", Value: cmd.full}, {Name: "quantile", Value: strconv.FormatFloat(shares[i], 'g', -1, 64)}}, Value: micro(times[i])})
 		}
 	})

@@ -29,26 +29,26 @@ var replicationRows = []infoRow{
 		}
 		return stat.Shown{Text: "down"}
 	})),
-	stat.Gauge("master_last_io_seconds_ago", "Seconds since something came from the primary, -1 without a link.", "", asReplica(func(f *primaryFigures) any { return f.heard })),
-	stat.Gauge("master_sync_in_progress", "1 while all data comes from the primary.", "", asReplica(func(f *primaryFigures) any { return flagOf(f.copying) })),
+	stat.Gauge("master_last_io_seconds_ago", "Seconds since data was last received from the primary, -1 without a link.", "", asReplica(func(f *primaryFigures) any { return f.heard })),
+	stat.Gauge("master_sync_in_progress", "1 while a full sync from the primary is in progress.", "", asReplica(func(f *primaryFigures) any { return flagOf(f.copying) })),
 	stat.Text("slave_read_repl_offset", asReplica(func(f *primaryFigures) any { return f.read })),
-	stat.Gauge("slave_repl_offset", "How much of the primary's stream is in the data.", "", asReplica(func(f *primaryFigures) any { return f.applied })),
+	stat.Gauge("slave_repl_offset", "Replication offset that this replica has applied.", "", asReplica(func(f *primaryFigures) any { return f.applied })),
 	stat.Gauge("slave_repl_lag_seconds", "Age of the oldest change that has been received and not applied; while the link is down, the time since it went down.", "", asReplica(func(f *primaryFigures) any { return lagSeconds(f.lag) })),
 	stat.Text("master_sync_total_bytes", whileCopying(func(f *primaryFigures) any { return f.total })),
 	stat.Text("master_sync_read_bytes", whileCopying(func(f *primaryFigures) any { return f.done })),
 	stat.Text("master_sync_left_bytes", whileCopying(func(f *primaryFigures) any { return f.total - f.done })),
 	stat.Text("master_sync_perc", whileCopying(func(f *primaryFigures) any { return hundredths(f.done, f.total) })),
 	stat.Text("master_sync_last_io_seconds_ago", whileCopying(func(f *primaryFigures) any { return f.heard })),
-	stat.Gauge("master_link_down_since_seconds", "For how long the link to the primary has been down.", "", asReplica(func(f *primaryFigures) any {
+	stat.Gauge("master_link_down_since_seconds", "How long the link to the primary has been down.", "", asReplica(func(f *primaryFigures) any {
 		if f.up {
 			return nil
 		}
 		return f.down
 	})),
-	stat.Gauge("slave_priority", "What Sentinel chooses a new primary by; 0: never this one.", "", asReplica(func(f *primaryFigures) any { return f.priority })),
+	stat.Gauge("slave_priority", "Priority for promotion by Sentinel; 0 means never promote.", "", asReplica(func(f *primaryFigures) any { return f.priority })),
 	stat.Text("slave_read_only", asReplicaFlag("replica-read-only")),
 	stat.Text("replica_announced", asReplicaFlag("replica-announced")),
-	stat.Gauge("repl_discarded_bytes", "Bytes of this server's own history that its primary's data has replaced.", "", asReplica(func(f *primaryFigures) any { return f.discarded })),
+	stat.Gauge("repl_discarded_bytes", "Bytes of this server's replication history that a full sync discarded.", "", asReplica(func(f *primaryFigures) any { return f.discarded })),
 	stat.Gauge("slave_repl_fault", "1 while this replica must not be promoted: it could not apply a write, or refuses a full sync.", "", asReplica(func(f *primaryFigures) any { return flagOf(f.fault != "") })),
 	stat.Text("slave_repl_fault_reason", asReplica(func(f *primaryFigures) any { return unlessEmpty(f.fault) })),
 
@@ -76,22 +76,22 @@ var replicationRows = []infoRow{
 		}
 		return strings.Repeat("0", 40)
 	}),
-	stat.Gauge("master_repl_offset", "Length of the stream of changes.", "", func(r *reading) any { return r.stream().end }),
+	stat.Gauge("master_repl_offset", "Current replication offset.", "", func(r *reading) any { return r.stream().end }),
 	stat.Text("second_repl_offset", func(r *reading) any {
 		if former := r.stream().Former(); former.ID != "" {
 			return former.End + 1
 		}
 		return -1
 	}),
-	stat.Gauge("repl_backlog_active", "1 while the latest changes are kept for replicas.", "repl_backlog_is_active", func(r *reading) any { return flagOf(r.stream().fed) }),
-	stat.Gauge("repl_backlog_size", "Bytes of the latest changes that are to be kept for replicas.", "replication_backlog_bytes", func(r *reading) any { return r.e.settings.Int("repl-backlog-size") }),
-	stat.Gauge("repl_backlog_first_byte_offset", "Where the changes begin that are kept.", "", func(r *reading) any {
+	stat.Gauge("repl_backlog_active", "1 while the replication backlog is active.", "repl_backlog_is_active", func(r *reading) any { return flagOf(r.stream().fed) }),
+	stat.Gauge("repl_backlog_size", "Configured size of the replication backlog in bytes.", "replication_backlog_bytes", func(r *reading) any { return r.e.settings.Int("repl-backlog-size") }),
+	stat.Gauge("repl_backlog_first_byte_offset", "First offset in the replication backlog.", "", func(r *reading) any {
 		if !r.stream().fed {
 			return 0
 		}
 		return r.stream().end - r.stream().kept + 1
 	}),
-	stat.Gauge("repl_backlog_histlen", "Bytes of the latest changes that are kept.", "repl_backlog_history_bytes", func(r *reading) any { return r.stream().kept }),
+	stat.Gauge("repl_backlog_histlen", "Bytes in the replication backlog.", "repl_backlog_history_bytes", func(r *reading) any { return r.stream().kept }),
 }
 
 // primaryFigures are those of a server that follows a primary.
@@ -239,10 +239,10 @@ var replicaRows = each[replicaFigures]{label: "replica", visit: func(r *reading,
 		one(f.ip+":"+strconv.Itoa(f.port), f)
 	}
 }, rows: []stat.Row[replicaFigures]{
-	stat.Gauge("offset", "How much of the stream a replica has.", "connected_slave_offset_bytes", func(f replicaFigures) any { return f.offset }),
-	stat.Gauge("lag", "Seconds since a replica has acknowledged anything.", "connected_slave_lag_seconds", func(f replicaFigures) any { return f.lag }),
+	stat.Gauge("offset", "Replication offset of a replica.", "connected_slave_offset_bytes", func(f replicaFigures) any { return f.offset }),
+	stat.Gauge("lag", "Seconds since a replica's last acknowledgement.", "connected_slave_lag_seconds", func(f replicaFigures) any { return f.lag }),
 	stat.Gauge("lag_ms", "Age of the oldest change that a replica has not applied.", "connected_slave_replication_lag_seconds", func(f replicaFigures) any { return lagSeconds(f.behind) }),
-	stat.Gauge("online", "1 if a replica has all data and follows its changes.", "connected_slave_online", func(f replicaFigures) any { return flagOf(f.state == phaseNames[phaseOnline]) }),
+	stat.Gauge("online", "1 if a replica has completed its sync and is online.", "connected_slave_online", func(f replicaFigures) any { return flagOf(f.state == phaseNames[phaseOnline]) }),
 }}
 
 // streamFigures are those of the change log as replicas see it.

@@ -37,12 +37,12 @@ var serverRows = []infoRow{
 	stat.Text("atomicvar_api", func(*reading) any { return "go-atomic" }),
 	stat.Text("gcc_version", func(*reading) any { return "0.0.0" }), // as of a program that another compiler made
 	stat.Text("go_version", func(*reading) any { return strings.TrimPrefix(runtime.Version(), "go") }),
-	stat.Gauge("process_id", "Process id.", "", func(*reading) any { return os.Getpid() }),
+	stat.Gauge("process_id", "Process ID.", "", func(*reading) any { return os.Getpid() }),
 	stat.Text("process_supervised", func(*reading) any { return "no" }),
 	stat.Text("run_id", func(r *reading) any { return r.e.runID }),
 	stat.Text("tcp_port", func(r *reading) any { return r.e.shownPort() }),
 	stat.Text("server_time_usec", func(*reading) any { return time.Now().UnixMicro() }),
-	stat.Gauge("uptime_in_seconds", "Seconds since the start.", "", func(r *reading) any { return int64(time.Since(r.e.started) / time.Second) }),
+	stat.Gauge("uptime_in_seconds", "Uptime in seconds.", "", func(r *reading) any { return int64(time.Since(r.e.started) / time.Second) }),
 	stat.Text("uptime_in_days", func(r *reading) any { return int64(time.Since(r.e.started) / (24 * time.Hour)) }),
 	stat.Text("hz", func(r *reading) any { return r.e.settings.Get("hz") }),
 	stat.Text("configured_hz", func(r *reading) any { return r.e.settings.Get("hz") }),
@@ -117,19 +117,19 @@ func listenerLines(addrs []engine.Address) (lines []string) {
 }
 
 var clientRows = []infoRow{
-	stat.Gauge("connected_clients", "Connections, without those of replicas.", "", func(r *reading) any { return max(r.conns().count-len(r.replicas()), 0) }),
+	stat.Gauge("connected_clients", "Client connections, excluding replicas.", "", func(r *reading) any { return max(r.conns().count-len(r.replicas()), 0) }),
 	stat.Text("cluster_connections", zero),
-	stat.Gauge("maxclients", "Connections at most.", "max_clients", func(r *reading) any { return r.conns().most }),
-	stat.Gauge("client_recent_max_input_buffer", "Largest buffer of an unfinished request now.", "client_recent_max_input_buffer_bytes", func(r *reading) any { return r.conns().input }),
-	stat.Gauge("client_recent_max_output_buffer", "Most bytes of replies that wait for one client now.", "client_recent_max_output_buffer_bytes", func(r *reading) any { return r.conns().output }),
-	stat.Gauge("blocked_clients", "Clients that wait, for data or for the end of a pause.", "", func(r *reading) any { return max(r.e.blocked.Load(), 0) + r.e.pause.held.Load() }),
-	stat.Gauge("tracking_clients", "Clients that are told when keys change that they have copies of.", "", func(r *reading) any { return r.e.trackers.all.Size() }),
+	stat.Gauge("maxclients", "Connection limit.", "max_clients", func(r *reading) any { return r.conns().most }),
+	stat.Gauge("client_recent_max_input_buffer", "Size of the largest current client input buffer.", "client_recent_max_input_buffer_bytes", func(r *reading) any { return r.conns().input }),
+	stat.Gauge("client_recent_max_output_buffer", "Size of the largest current client output buffer.", "client_recent_max_output_buffer_bytes", func(r *reading) any { return r.conns().output }),
+	stat.Gauge("blocked_clients", "Clients blocked by a blocking command or a pause.", "", func(r *reading) any { return max(r.e.blocked.Load(), 0) + r.e.pause.held.Load() }),
+	stat.Gauge("tracking_clients", "Clients with tracking enabled for client-side caching.", "", func(r *reading) any { return r.e.trackers.all.Size() }),
 	stat.Gauge("pubsub_clients", "Clients that have subscribed.", "", func(r *reading) any { return r.conns().subscribers }),
 	stat.Gauge("watching_clients", "Clients with watched keys.", "", func(r *reading) any { return r.e.watching.Load() }),
 	stat.Gauge("clients_in_timeout_table", "Blocked clients with a timeout.", "", func(r *reading) any { return r.e.timed.Load() }),
 	stat.Gauge("total_watched_keys", "Watched keys.", "", func(r *reading) any { return r.e.watchedKeys.Load() }),
 	stat.Gauge("total_blocking_keys", "Keys that blocked clients wait for.", "", func(r *reading) any { keys, _ := r.e.store.Waiting(); return keys }),
-	stat.Gauge("total_blocking_keys_on_nokey", "Keys whose end blocked clients wait for.", "", func(r *reading) any { _, missing := r.e.store.Waiting(); return missing }),
+	stat.Gauge("total_blocking_keys_on_nokey", "Keys whose deletion would unblock a client.", "", func(r *reading) any { _, missing := r.e.store.Waiting(); return missing }),
 }
 
 // connFigures are sums over all connections.
@@ -156,13 +156,13 @@ func (e *Engine) connFigures() (f connFigures) {
 }
 
 var cpuRows = []infoRow{
-	stat.Counter("used_cpu_sys", "CPU time of the process in the kernel.", "cpu_sys_seconds_total", func(r *reading) any { return digits(r.cpu().system.Seconds(), 6) }),
-	stat.Counter("used_cpu_user", "CPU time of the process outside of the kernel.", "cpu_user_seconds_total", func(r *reading) any { return digits(r.cpu().user.Seconds(), 6) }),
+	stat.Counter("used_cpu_sys", "System CPU time of the process.", "cpu_sys_seconds_total", func(r *reading) any { return digits(r.cpu().system.Seconds(), 6) }),
+	stat.Counter("used_cpu_user", "User CPU time of the process.", "cpu_user_seconds_total", func(r *reading) any { return digits(r.cpu().user.Seconds(), 6) }),
 	stat.Text("used_cpu_sys_children", func(*reading) any { return "0.000000" }),
 	stat.Text("used_cpu_user_children", func(*reading) any { return "0.000000" }),
 	// No thread is the main one here: the loops share its work, so the process stands for them.
-	stat.Counter("used_cpu_sys_main_thread", "CPU time of the loops in the kernel.", "cpu_sys_main_thread_seconds_total", func(r *reading) any { return digits(r.cpu().system.Seconds(), 6) }),
-	stat.Counter("used_cpu_user_main_thread", "CPU time of the loops outside of the kernel.", "cpu_user_main_thread_seconds_total", func(r *reading) any { return digits(r.cpu().user.Seconds(), 6) }),
+	stat.Counter("used_cpu_sys_main_thread", "System CPU time of the network loops.", "cpu_sys_main_thread_seconds_total", func(r *reading) any { return digits(r.cpu().system.Seconds(), 6) }),
+	stat.Counter("used_cpu_user_main_thread", "User CPU time of the network loops.", "cpu_user_main_thread_seconds_total", func(r *reading) any { return digits(r.cpu().user.Seconds(), 6) }),
 }
 
 type cpuFigures struct{ user, system time.Duration }
@@ -186,9 +186,9 @@ var debugRows = []infoRow{
 
 // beyondRows are for monitoring alone.
 var beyondRows = slices.Concat(delivery.Rows[*reading](), []infoRow{
-	stat.Gauge("up", "1 as long as the server answers.", "", func(*reading) any { return 1 }),
+	stat.Gauge("up", "1 while the server responds.", "", func(*reading) any { return 1 }),
 	stat.Gauge("start_time_seconds", "When the server started, in Unix time.", "", func(r *reading) any { return r.e.started.Unix() }),
 	stat.Gauge("slowlog_length", "Entries of the slow log.", "", func(r *reading) any { return r.e.slow.length() }),
-	stat.Gauge("slowlog_last_id", "Id of the slow log's latest entry.", "", func(r *reading) any { return r.e.slow.latest().id }),
+	stat.Gauge("slowlog_last_id", "ID of the slow log's latest entry.", "", func(r *reading) any { return r.e.slow.latest().id }),
 	stat.Gauge("last_slow_execution_duration_seconds", "How long the slow log's latest command took.", "", func(r *reading) any { return float64(r.e.slow.latest().took) / 1e6 }),
 })

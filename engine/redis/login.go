@@ -45,8 +45,7 @@ func (e *Engine) openUsers() error {
 	}
 	lines, file := s.Directive("user"), s.Get("aclfile")
 	if file != "" && len(lines) > 0 {
-		return &config.Error{Where: lines[0].Where, Setting: "user", Err: errors.New("users are declared here and in the file that aclfile names; " +
-			"use one or the other, or some of them would not be what they seem")}
+		return &config.Error{Where: lines[0].Where, Setting: "user", Err: errors.New("users are declared both here and in aclfile; use only one of the two")}
 	}
 	declared := map[string]bool{}
 	for _, line := range lines {
@@ -59,7 +58,7 @@ func (e *Engine) openUsers() error {
 		}
 		declared[line.Words[0]] = true
 		if u := e.users.Find([]byte(line.Words[0])).User(); !u.On {
-			e.log.Warn("a user is disabled, as there is no `on` in its rules", "user", u.Name)
+			e.log.Warn("user is disabled because its rules do not include `on`", "user", u.Name)
 		}
 	}
 	s.OnRewrite("user", e.userLines)
@@ -67,7 +66,7 @@ func (e *Engine) openUsers() error {
 		return nil
 	}
 	if s.Get("requirepass") != "" {
-		e.log.Warn("requirepass has no effect together with aclfile: the file says how the default user logs in")
+		e.log.Warn("requirepass is ignored when aclfile is set: the ACL file defines the default user")
 	}
 	_, _, _, err := e.users.Load(file)
 	return err
@@ -277,7 +276,7 @@ func (c *client) userChanged(a *acl.Account, old, now *acl.User) {
 		if o, ok := conn.Session().(*client); ok && o.public.user.Load() == a {
 			conn.Post(func(*engine.Worker) {
 				if o.public.user.Load() == a && o.outOfBounds(&allowed) {
-					conn.Kill("the right to a channel was taken away")
+					conn.Kill("access to a channel was revoked")
 				}
 			})
 		}

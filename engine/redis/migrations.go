@@ -84,7 +84,7 @@ func (e *Engine) keepMigration(m *migration) {
 }
 
 func (e *Engine) trimLater() {
-	time.AfterFunc(migrationKept, func() { e.data.Start("end of idle connections", e.trimMigrations) })
+	time.AfterFunc(migrationKept, func() { e.data.Start("closing idle migration connections", e.trimMigrations) })
 }
 
 // trimMigrations closes what was not used for long. It comes back as long as there is anything.

@@ -163,7 +163,7 @@ func (l *replicaLink) pump(w *engine.Worker) {
 	}
 	if l.pace.CompareAndSwap(paceNear, paceFar) {
 		l.reader.Load().KeepUnacknowledged(true)
-		if !l.e.data.Start("replica that lags behind", l.catchUp) {
+		if !l.e.data.Start("replica catch-up", l.catchUp) {
 			l.conn.Kill(errClosing.Error())
 		}
 	}
@@ -181,7 +181,7 @@ func (l *replicaLink) catchUp() {
 			return
 		}
 		if err != nil {
-			l.e.log.Warn("A replica is too far behind: the stream that it needs is no longer kept. It has to get all data again", "replica", l.name(), "error", err)
+			l.e.log.Warn("Replica fell too far behind: its offset is no longer in the replication backlog. It needs a full sync", "replica", l.name(), "error", err)
 			l.conn.Kill(err.Error())
 			return
 		}
@@ -287,8 +287,8 @@ func (l *replicaLink) ignoresExpiry() bool {
 
 // refuseTimed ends the link to a replica that would have other data than this server.
 func (l *replicaLink) refuseTimed() {
-	l.e.log.Error("A replica cannot follow: there are hashes with fields that expire, which it does not say it knows", "replica", l.name(), "needs", featureFieldExpiry.needs())
-	l.conn.Kill("fields that expire")
+	l.e.log.Error("Cannot replicate to a replica that does not announce support for hash field expiration, which the data uses", "replica", l.name(), "needs", featureFieldExpiry.needs())
+	l.conn.Kill("hash field expiration is not supported")
 }
 
 func (e *Engine) replicaPatience() time.Duration {

@@ -89,7 +89,7 @@ func (r *replicas) syncAll() {
 		err := r.sync()
 		r.e.data.Finish()
 		if err != nil {
-			r.e.log.Warn("A full sync has failed", "error", err)
+			r.e.log.Warn("Full sync failed", "error", err)
 		}
 	}
 }

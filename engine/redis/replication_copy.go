@@ -30,7 +30,7 @@ type fullCopy struct {
 	resume func()
 }
 
-var errEmptyPrimary = errors.New("it has no data, and another history than this server's: the data here is kept. Should it really go, set replica-accept-empty to yes, or send this server REPLICAOF again")
+var errEmptyPrimary = errors.New("the primary is empty and has a different replication history, so the local data is kept. To discard it, set replica-accept-empty to yes, or send REPLICAOF to this server again")
 
 // copy receives all data, and has the change log go on at its offset.
 func (l *link) copy(conn *psync.Conn, a *psync.Answer, hello *psync.Hello) error {
@@ -47,7 +47,7 @@ func (l *link) copy(conn *psync.Conn, a *psync.Answer, hello *psync.Hello) error
 	l.comes.Store(true)
 	defer l.comes.Store(false)
 	done, stopped := make(chan struct{}), make(chan struct{})
-	engine.Go("signs of life to the primary", l.e.log, func() {
+	engine.Go("keepalives to the primary", l.e.log, func() {
 		defer close(stopped)
 		l.beat(conn, done)
 	})
@@ -59,13 +59,13 @@ func (l *link) copy(conn *psync.Conn, a *psync.Answer, hello *psync.Hello) error
 	began := time.Now()
 	if err := engine.Catch("full sync", l.e.log, func() error { return c.receive(t) }); err != nil {
 		c.giveUp()
-		return fmt.Errorf("the full copy has failed: %w", err)
+		return fmt.Errorf("full sync failed: %w", err)
 	}
 	if err := engine.Catch("full sync", l.e.log, func() error { return c.takeOver(hello) }); err != nil {
 		c.giveUp()
 		return err
 	}
-	l.e.log.Info("The data is the primary's now", "keys", c.load.keys.Load(), "took", time.Since(began).Round(time.Millisecond).String())
+	l.e.log.Info("Full sync completed: the primary's data is loaded", "keys", c.load.keys.Load(), "took", time.Since(began).Round(time.Millisecond).String())
 	return nil
 }
 
@@ -91,7 +91,7 @@ func (c *fullCopy) receive(t *psync.Transfer) error {
 	c.clearBeside()
 	c.load = loader{e: e, Loading: persistence.Loading{Size: max(t.Size, 0), Expired: true}, beside: true, told: c.told}
 	if _, can := e.store.Beside(0); !can {
-		if err := c.makeWay("there are too many databases to keep two of each"); err != nil {
+		if err := c.makeWay("too many databases to stage a second copy of each"); err != nil {
 			return err
 		}
 	}
@@ -101,7 +101,7 @@ func (c *fullCopy) receive(t *psync.Transfer) error {
 		return err
 	}
 	if n, err := io.Copy(io.Discard, rest); err != nil || n > 0 {
-		return errors.Join(err, fmt.Errorf("%d bytes behind the end of the file", n))
+		return errors.Join(err, fmt.Errorf("%d trailing bytes after the end of the file", n))
 	}
 	if c.l.over() {
 		return errOver
@@ -124,7 +124,7 @@ func (c *fullCopy) told(name, value string) error {
 	if need <= 0 || limit == 0 || c.l.e.store.Memory().Mapped+need+need/8 <= limit {
 		return nil
 	}
-	return c.makeWay("memory does not hold both")
+	return c.makeWay("not enough memory for both datasets")
 }
 
 // makeWay throws the old data away before the new one is there.
@@ -133,9 +133,9 @@ func (c *fullCopy) makeWay(why string) error {
 	if err := c.l.saveUnique(c.hello, c.answer); err != nil {
 		return err
 	}
-	e.log.Warn("The old data goes before the new data has come, and clients are not served meanwhile: "+why, "used", e.store.Memory().Used)
+	e.log.Warn("Discarding the old data before the full sync completes; clients are not served until then: "+why, "used", e.store.Memory().Used)
 	c.resume = e.data.Rest()
-	e.replicas.drop("a full copy of other data")
+	e.replicas.drop("the dataset was replaced by a full sync")
 	e.data.BeginLoading()
 	c.direct, c.load.beside = true, false
 	c.l.f.step.Lock()
@@ -158,7 +158,7 @@ func (c *fullCopy) giveUp() {
 	if c.direct {
 		c.l.e.empty()
 		c.l.e.data.EndLoading()
-		c.l.e.log.Error("The copy has failed after the old data was thrown away: there is none until the next one has come")
+		c.l.e.log.Error("Full sync failed after the old data was discarded: this server has no data until the next full sync completes")
 	}
 	c.clearBeside()
 	if c.resume != nil {
@@ -187,7 +187,7 @@ func (c *fullCopy) takeOver(hello *psync.Hello) error {
 			return err
 		}
 		c.resume = e.data.Rest()
-		e.replicas.drop("a full copy of other data")
+		e.replicas.drop("the dataset was replaced by a full sync")
 	}
 	release, err := c.kept.Settle()
 	if err != nil {
@@ -260,10 +260,10 @@ func (c *fullCopy) countDiscarded(hello *psync.Hello) {
 		return
 	}
 	if !c.answer.Known {
-		c.l.e.log.Warn("This server's own data was replaced. The new primary does not know its history, so nobody can tell how much was written here alone", "offset", end)
+		c.l.e.log.Warn("This server's data was replaced. The new primary does not know its replication history, so the amount of discarded writes is unknown", "offset", end)
 		return
 	}
 	if f.discarded = end - min(c.answer.Forked, end); f.discarded > 0 {
-		c.l.e.log.Warn("This server's data had gone another way than the new primary's: what was written here alone is discarded", "bytes", f.discarded, "from offset", c.answer.Forked, "to", end)
+		c.l.e.log.Warn("This server's data diverged from the new primary's: writes that only this server had are discarded", "bytes", f.discarded, "from offset", c.answer.Forked, "to", end)
 	}
 }

@@ -62,7 +62,7 @@ func (l *link) trySaveUnique(hello *psync.Hello, a *psync.Answer) error {
 	var err error
 	message := "Saved a copy of data that the primary may lack, before a full sync replaces it. Remove the file if it is not needed"
 	if precious {
-		message = "This server had data of its own before it became a replica. It is kept in a snapshot beside the new data's; remove that if it is not needed"
+		message = "This server had data before it became a replica. That data is saved in a separate snapshot file; remove the file if it is not needed"
 		name, err = e.saveBeforeReplication()
 	} else {
 		name, err = e.saveDiscarded(keep)

@@ -178,7 +178,7 @@ func (f *follower) promote() error {
 	}
 	e.expectReplicas()
 	e.changelog.follows(false)
-	e.replicas.drop("the history has another id")
+	e.replicas.drop("the replication ID changed")
 	f.following.Store(false)
 	e.changelog.Hush(changelog.Following, false)
 	e.oomScore.follow()

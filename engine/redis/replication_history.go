@@ -78,7 +78,7 @@ func (e *Engine) resumeHistory() {
 		return
 	}
 	if err := e.changelog.Adopt(changelog.History{ID: o.id, Foreign: o.foreign, Was: o.was}, o.offset, o.db); err != nil {
-		e.log.Warn("The replication history cannot be gone on with", "error", err)
+		e.log.Warn("Cannot resume the replication history", "error", err)
 		*o = origin{}
 		return
 	}

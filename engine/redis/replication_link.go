@@ -93,7 +93,7 @@ func (l *link) over() bool {
 }
 
 // errOver ends a link whose server follows somebody else by now, or nobody.
-var errOver = errors.New("the server does not follow this primary any more")
+var errOver = errors.New("the server no longer replicates from this primary")
 
 // How long a link rests before it is made again: at first hardly, then twice as long each time. Some chance keeps replicas apart that have lost the same primary.
 const (
@@ -156,7 +156,7 @@ func (l *link) report(err error) {
 		return
 	}
 	l.told = text
-	l.e.log.Warn("The link to the primary is down. It is tried again", "primary", l.address(), "error", err, "tries", l.tries)
+	l.e.log.Warn("Replication link to the primary is down. Retrying", "primary", l.address(), "error", err, "tries", l.tries)
 }
 
 func (l *link) address() string { return net.JoinHostPort(l.host, strconv.Itoa(l.port)) }
@@ -299,10 +299,10 @@ func (l *link) goOn(conn *psync.Conn, a *psync.Answer) error {
 	log.Rename(a.ID)
 	l.f.step.Unlock()
 	if a.ID != former {
-		l.e.replicas.drop("the history has another id")
+		l.e.replicas.drop("the replication ID changed")
 	}
 	l.own = false
 	l.f.shares()
-	l.e.log.Info("The primary goes on where the link ended", "primary", l.address(), "offset", a.Offset, "id", l.e.changelog.History().ID)
+	l.e.log.Info("Partial resync with the primary succeeded", "primary", l.address(), "offset", a.Offset, "id", l.e.changelog.History().ID)
 	return nil
 }

@@ -53,7 +53,7 @@ func (r *replicas) note() {
 		err = r.e.data.Files.Rename(name+".new", name)
 	}
 	if err != nil {
-		r.e.log.Warn("The list of replicas cannot be written. Should this server come back without its data, it does not know where to get it", "error", err)
+		r.e.log.Warn("Cannot write the replica list. If this server restarts without its data, it cannot recover the data from its replicas", "error", err)
 	}
 }
 
@@ -61,7 +61,7 @@ func (r *replicas) note() {
 func (r *replicas) forget() {
 	r.noted = ""
 	if err := r.e.data.Files.Remove(r.e.data.OwnFile(replicasFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		r.e.log.Warn("The list of replicas cannot be removed", "error", err)
+		r.e.log.Warn("Cannot remove the replica list", "error", err)
 	}
 }
 
@@ -72,7 +72,7 @@ func (r *replicas) adopt() {
 		return
 	}
 	if err := r.e.data.Files.Rename(early, own); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		r.e.log.Warn("The list of replicas of an early version cannot be taken over", "error", err)
+		r.e.log.Warn("Cannot migrate the replica list of an earlier version", "error", err)
 	}
 }
 
@@ -98,7 +98,7 @@ func (e *Engine) restore() {
 	if len(names) == 0 {
 		return
 	}
-	e.log.Warn("This server has no data, and had replicas when it ended: they are asked for theirs", "replicas", strings.Join(names, " "), "for at most", restoreTime.String())
+	e.log.Warn("This server has no data but had replicas when it stopped: recovering the data from them", "replicas", strings.Join(names, " "), "for at most", restoreTime.String())
 	for end := time.Now().Add(restoreTime); len(names) > 0 && time.Now().Before(end) && !e.data.Closing(); time.Sleep(restoreLook / 4) {
 		name := e.furthest(names)
 		if name == "" {
@@ -106,15 +106,15 @@ func (e *Engine) restore() {
 		}
 		err := e.restoreFrom(name)
 		if err == nil {
-			e.log.Info("The data is back", "from", name, "offset", e.changelog.End())
+			e.log.Info("Data recovered from a replica", "from", name, "offset", e.changelog.End())
 			return
 		}
-		e.log.Warn("A replica does not give its data back", "replica", name, "error", err)
+		e.log.Warn("Cannot recover the data from a replica", "replica", name, "error", err)
 		if errors.Is(err, psync.ErrLater) { // redis-server gives none while it has no primary itself
 			names = slices.DeleteFunc(names, func(n string) bool { return n == name })
 		}
 	}
-	e.log.Error("No replica gives its data back: this server starts with none, and replicas that come will have none either")
+	e.log.Error("No replica returned the data: this server starts empty, and replicas that sync from it will be emptied too")
 	e.replicas.forget() // the next start need not wait again
 }
 
@@ -153,7 +153,7 @@ func (e *Engine) restoreFrom(name string) error {
 	}
 	defer func() {
 		if err := e.follower.promote(); err != nil {
-			e.log.Error("The server cannot be a primary again", "error", err)
+			e.log.Error("Cannot restore this server's primary role", "error", err)
 		}
 	}()
 	return <-done

@@ -76,7 +76,7 @@ func (c *client) growth(name []byte, n int) int {
 }
 
 // errRoom is for the dispatcher alone: a command needs c.short bytes that are not there.
-var errRoom error = replyError("OOM this command needs more room")
+var errRoom error = replyError("OOM this command needs more memory")
 
 // mostTries is how often a command that needs more room is begun anew: what it works with may have grown in between.
 const mostTries = 3

@@ -72,9 +72,9 @@ func (r *runner) Extend(held, more int64) (int64, error) {
 	case more <= ceiling-held:
 		return min(ceiling, held+more+budgetStep), nil
 	case r.written.Load():
-		return 0, fmt.Errorf("the server has no more than %s for the script; its writes so far remain", human(ceiling))
+		return 0, fmt.Errorf("the server has only %s available for the script; its writes so far remain", human(ceiling))
 	}
-	return 0, fmt.Errorf("the server has no more than %s for the script, which has changed nothing", human(ceiling))
+	return 0, fmt.Errorf("the server has only %s available for the script, which has changed nothing", human(ceiling))
 }
 
 // charge counts the bytes of cached scripts and functions against maxmemory.

@@ -230,7 +230,7 @@ func (r *runner) reach(keys []core.Key) {
 	if !slices.ContainsFunc(keys, func(k core.Key) bool { return !tx.Holds(k) }) || tx.Also(keys) {
 		return
 	}
-	r.e.log.Error("A script was taken for one that uses only its declared keys. Please report it", "script", r.name)
+	r.e.log.Error("A script was wrongly classified as using only its declared keys. Please report this bug", "script", r.name)
 	tx.Unlock()
 	tx.LockAll()
 	if r.listed {

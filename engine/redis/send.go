@@ -45,12 +45,12 @@ func (e *Engine) send(conn *engine.Conn, of replicaWish) {
 	err := engine.Catch("snapshot to a client", e.log, func() error { return e.sendNow(conn, of) })
 	e.data.Finish()
 	if err != nil {
-		e.log.Warn("A snapshot could not be sent to a client", "client", addr(conn.Remote()), "error", err)
+		e.log.Warn("Cannot send a snapshot to a client", "client", addr(conn.Remote()), "error", err)
 		conn.Kill(err.Error())
 		return
 	}
-	e.log.Info("A snapshot was sent to a client", "client", addr(conn.Remote()))
-	conn.Post(func(*engine.Worker) { conn.Close("it has got the snapshot that it asked for") })
+	e.log.Info("Sent a snapshot to a client", "client", addr(conn.Remote()))
+	conn.Post(func(*engine.Worker) { conn.Close("the requested snapshot was sent") })
 }
 
 // awaitSending waits for its turn. The client is shown meanwhile that somebody is there.

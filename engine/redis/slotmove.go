@@ -116,7 +116,7 @@ func (m *slotMoves) begin(move slotMove, exports bool) {
 	if exports {
 		run = j.send
 	}
-	if !m.e.data.Start("move of slots", func() {
+	if !m.e.data.Start("slot migration", func() {
 		defer close(j.ended)
 		m.stop.halt(moveConnecting, m.e.data.Stopping())
 		run()
@@ -225,6 +225,6 @@ func (j *slotJob) enter(state, message string) {
 	if j.m.reached != nil {
 		j.m.reached(j)
 	}
-	j.m.e.log.Info("Move of slots", "move", j.id, "slots", j.ranges, "from", j.source, "to", j.target, "state", state, "message", message)
+	j.m.e.log.Info("Slot migration", "move", j.id, "slots", j.ranges, "from", j.source, "to", j.target, "state", state, "message", message)
 	j.m.stop.halt(state, j.m.e.data.Stopping())
 }

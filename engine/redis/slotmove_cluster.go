@@ -56,7 +56,7 @@ func (m *slotMoves) changed(s *cluster.State) {
 	m.keep(&own.Slots)
 	m.drop(&others)
 	if m.noStrays() != (core.Slots{}) {
-		m.e.data.Start("looking for keys of other nodes' slots", m.lookForStrays)
+		m.e.data.Start("scanning for keys in unowned slots", m.lookForStrays)
 	}
 }
 
@@ -84,7 +84,7 @@ func (m *slotMoves) lookForStrays() {
 	}
 	change := &cluster.Change{Change: group.Change{Action: cluster.Stable, ID: n.self()}, Slots: cluster.RangesOf(&empty), Empty: true}
 	if err := n.propose(change, false); err != nil {
-		m.e.log.Debug("The others do not know yet that this node has no keys of some slots", "error", err) // it is tried again after the next change
+		m.e.log.Debug("The other nodes have not yet been notified that this node has no keys in some slots", "error", err) // it is tried again after the next change
 	}
 }
 

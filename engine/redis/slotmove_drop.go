@@ -37,7 +37,7 @@ func (m *slotMoves) doom(slots *core.Slots) {
 	}
 	m.hide()
 	if some && !m.removing {
-		m.removing = m.e.data.Start("removing keys of other nodes", m.remove)
+		m.removing = m.e.data.Start("removing keys in unowned slots", m.remove)
 	}
 }
 
@@ -105,7 +105,7 @@ func (m *slotMoves) keepsStrays(slots *core.Slots) error {
 	}
 	for slot := range core.SlotCount {
 		if slots.Has(slot) && r.shard.Strays.Has(slot) && m.e.store.InSlot(slot) > 0 {
-			return fmt.Errorf("the target has keys of slot %d that are nowhere else, since somebody has ended a move of its keys: move the others to them one by one (redis-cli --cluster reshard)", slot)
+			return fmt.Errorf("the target holds the only copy of some keys in slot %d, because a key-by-key migration was interrupted: migrate the remaining keys to it (redis-cli --cluster reshard)", slot)
 		}
 	}
 	return nil

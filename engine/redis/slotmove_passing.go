@@ -19,9 +19,9 @@ func (p Passing) Slot(words [][]byte) (int, error) {
 	cmd, err := p.t.recorded(words)
 	switch {
 	case err != nil:
-		return -1, fmt.Errorf("the command %q is not known here: %w", words[0], err)
+		return -1, fmt.Errorf("unknown command %q: %w", words[0], err)
 	case cmd.name == "flushall" || cmd.name == "flushdb" || cmd.name == "swapdb":
-		return -1, fmt.Errorf("all data was thrown away or replaced (%s): begin again", cmd.name)
+		return -1, fmt.Errorf("all data was flushed or replaced (%s): restart the migration", cmd.name)
 	}
 	return cmd.changesSlot(words), nil
 }

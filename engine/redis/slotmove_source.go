@@ -28,9 +28,9 @@ const (
 )
 
 var (
-	errNoVisitor  = errors.New("the target does not answer")
-	errGoneTarget = errors.New("the target has hung up")
-	errLateTarget = errors.New("the target did not take the last changes in time")
+	errNoVisitor  = errors.New("the target is not responding")
+	errGoneTarget = errors.New("the target closed the connection")
+	errLateTarget = errors.New("the target did not apply the final changes in time")
 )
 
 // send is the life of the source's job.
@@ -58,7 +58,7 @@ func (j *slotJob) hand() (letGo func(), err error) {
 		return letGo, err
 	}
 	j.to.Store(conn)
-	j.hangUpWith(func() { conn.Kill("the move of slots is over") })
+	j.hangUpWith(func() { conn.Kill("the slot migration has ended") })
 	e.changelog.follow()
 	defer e.changelog.unfollow()
 	s := &slotSender{j: j, conn: conn, bulk: e.bulk(conn), filter: slotFilter{table: e.table, slots: new(core.Slots)}, rest: e.resting(slotRests)}
@@ -209,7 +209,7 @@ func (s *slotSender) passOn(end uint64) error {
 	for {
 		b, err := s.reader.Next(end)
 		if err != nil {
-			return fmt.Errorf("more is written than the target can take: %w", err)
+			return fmt.Errorf("the target cannot keep up with the write rate: %w", err)
 		}
 		if b == nil {
 			s.reader.SetWritten(end)

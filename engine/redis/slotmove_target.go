@@ -66,7 +66,7 @@ func (f *slotFetch) fetch() error {
 			break
 		}
 		if !errors.As(err, &refused) || time.Now().After(end) {
-			return fmt.Errorf("the source cannot be asked for the slots: %w", err)
+			return fmt.Errorf("cannot request the slots from the source: %w", err)
 		}
 		select {
 		case <-time.After(againAfter):
@@ -88,7 +88,7 @@ func (f *slotFetch) fetch() error {
 			}
 		}
 		if err != nil {
-			return fmt.Errorf("the source has hung up: %w", err)
+			return fmt.Errorf("the source closed the connection: %w", err)
 		}
 	}
 }
@@ -130,7 +130,7 @@ func (f *slotFetch) apply(n int) error {
 	case err != nil:
 		return err
 	case f.to.Failed.N > 0:
-		return fmt.Errorf("a change could not be made on the target: %s", f.to.Failed.First)
+		return fmt.Errorf("cannot apply a change on the target: %s", f.to.Failed.First)
 	case e.follower.following.Load():
 		return errors.New("the target has become a replica")
 	case f.question == "":
@@ -172,7 +172,7 @@ func (f *slotFetch) settle() error {
 		case engine.Open:
 			return nil
 		case engine.Never:
-			return errors.New("the target cannot keep what has come: its append-only file fails")
+			return errors.New("the target cannot persist the migrated data: writes to its append-only file are failing")
 		}
 		if f.j.over() || e.data.Closing() {
 			return errOver

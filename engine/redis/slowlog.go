@@ -150,14 +150,14 @@ func (s *slowlog) trim() {
 
 func slowlogCommands() []*command {
 	const all = "request_policy:all_nodes"
-	return []*command{{name: "slowlog", arity: -2, group: "server", since: "2.2.12", cost: "That of the subcommand.", sum: "Commands about the log of slow commands.", subs: []*command{
+	return []*command{{name: "slowlog", arity: -2, group: "server", since: "2.2.12", cost: "Depends on the subcommand.", sum: "Commands for the log of slow commands.", subs: []*command{
 		{name: "get", arity: -2, flags: admin | loading | stale | free, tips: []string{all, "nondeterministic_output"}, run: cmdSLOWLOGGET,
 			since: "2.2.12", syntax: "[count:int]", cost: "O(N), N being the number of entries returned", past: []change{{"4.0.0", "Address and name of the client."}},
 			sum: "Shows the latest slow commands."},
 		{name: "len", arity: 2, flags: admin | loading | stale | free, tips: []string{all, "response_policy:agg_sum", "nondeterministic_output"}, run: cmdSLOWLOGLEN,
-			since: "2.2.12", cost: "O(1)", sum: "Tells how many slow commands are kept."},
+			since: "2.2.12", cost: "O(1)", sum: "Returns the number of entries in the slow log."},
 		{name: "reset", arity: 2, flags: admin | loading | stale | free, tips: []string{all, "response_policy:all_succeeded"}, run: cmdSLOWLOGRESET,
-			since: "2.2.12", cost: "O(N), N being the number of entries", sum: "Forgets the slow commands."},
+			since: "2.2.12", cost: "O(N), N being the number of entries", sum: "Clears the slow log."},
 		{name: "help", arity: 2, flags: loading | stale | free, run: cmdSLOWLOGHELP, since: "6.2.0", cost: "O(1)", sum: "Lists the subcommands."},
 	}}}
 }
@@ -233,9 +233,9 @@ func cmdSLOWLOGRESET(c *client) error {
 // SLOWLOG HELP
 func cmdSLOWLOGHELP(c *client) error {
 	c.help(
-		"GET [<count>]", "    The latest <count> entries (10 if not given, -1 for all): number, Unix time,",
+		"GET [<count>]", "    Return the latest <count> entries (default: 10, -1 for all): ID, Unix time,",
 		"    microseconds, arguments, address and name of the client.",
 		"LEN", "    Number of entries.",
-		"RESET", "    Forget all entries.")
+		"RESET", "    Clear the log.")
 	return nil
 }

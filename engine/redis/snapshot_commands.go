@@ -38,7 +38,7 @@ type commandForm struct {
 }
 
 // errMoved would be a fault of ours: an item that is walked does not change.
-var errMoved = errors.New("a value is not as long as it was a moment before")
+var errMoved = errors.New("a value changed length while it was being written")
 
 // beginCommands writes the functions of the moment.
 func (s *snapshotWriter) beginCommands() {

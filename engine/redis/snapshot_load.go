@@ -157,7 +157,7 @@ func (l *loader) library(source string) error {
 		l.libs, err = l.libs.with(lib, l.Merge)
 	}
 	if err != nil {
-		return fmt.Errorf("offset %d: a library of functions that cannot be loaded: %w", l.file.At(), err)
+		return fmt.Errorf("offset %d: cannot load a function library: %w", l.file.At(), err)
 	}
 	return nil
 }
@@ -166,9 +166,9 @@ func (l *loader) library(source string) error {
 func (l *loader) odd(key, what string) {
 	switch n := l.odds.Add(1); {
 	case n <= mostOdd:
-		l.e.log.Warn("The snapshot has what servers write by mistake: "+what, "key", cstr([]byte(key), 200))
+		l.e.log.Warn("The snapshot contains a known anomaly: "+what, "key", cstr([]byte(key), 200))
 	case n == mostOdd+1:
-		l.e.log.Warn("There is more of that kind, of which no more is said")
+		l.e.log.Warn("Further warnings of this kind are suppressed")
 	}
 }
 
@@ -176,7 +176,7 @@ func (l *loader) odd(key, what string) {
 const mostOdd = 20
 
 func (l *loader) module(name string) error {
-	l.e.log.Warn("The snapshot holds data of a module that is not here, beside its keys. It is left out", "module", name)
+	l.e.log.Warn("Skipping auxiliary data of an unsupported module in the snapshot", "module", name)
 	return nil
 }
 

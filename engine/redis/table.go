@@ -202,7 +202,7 @@ func (t *table) recorded(words [][]byte) (*command, error) {
 	case !cmd.arityOK(len(words)):
 		return nil, errArity(cmd)
 	case cmd.flags&(admin|system|write) == admin:
-		return nil, errorf("ERR '%s' is no command for a log", cmd.full)
+		return nil, errorf("ERR '%s' is not valid in a log", cmd.full)
 	}
 	return cmd, nil
 }

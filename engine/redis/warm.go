@@ -23,8 +23,8 @@ const (
 )
 
 var (
-	errMemo     = errors.New("its notes are not those of a Redis server")
-	errExchange = errors.New("the snapshot on the disk is not the one that was there when the server stopped")
+	errMemo     = errors.New("its metadata is not from a Redis server")
+	errExchange = errors.New("the snapshot on disk has changed since the server stopped")
 )
 
 // Memo is what the next start wants to know; false: the data should not stay. Call it after Close.

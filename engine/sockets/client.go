@@ -66,7 +66,7 @@ func (c *Client) All() (map[string]*os.File, error) {
 	}
 	if len(names) != len(sockets) {
 		closeAll(sockets)
-		return nil, fmt.Errorf("%d sockets came for %d names", len(sockets), len(names))
+		return nil, fmt.Errorf("received %d sockets for %d names", len(sockets), len(names))
 	}
 	all := make(map[string]*os.File)
 	for i, name := range names {

@@ -55,7 +55,7 @@ func Open(path string, server Server, log hclog.Logger) (*Desk, error) {
 		return nil, err
 	}
 	d := &Desk{server: server, log: log, listener: l}
-	engine.Go("desk of sockets", log, d.accept)
+	engine.Go("socket handover listener", log, d.accept)
 	return d, nil
 }
 
@@ -73,10 +73,10 @@ func (d *Desk) accept() {
 			return
 		}
 		if err != nil {
-			d.log.Warn("nobody can hand over sockets any more", "error", err)
+			d.log.Warn("the socket handover listener stopped", "error", err)
 			return
 		}
-		engine.Go("keeper of sockets", d.log, func() { d.serve(conn) })
+		engine.Go("socket handover connection", d.log, func() { d.serve(conn) })
 	}
 }
 
@@ -132,7 +132,7 @@ func (d *Desk) obey(words []string, came []*os.File) (answer string, back []*os.
 		d.log.Info("listening on a socket that was handed over", "as", words[1], "address", at.String())
 		return answerOK, nil
 	}
-	return fail(fmt.Errorf("%q with %d sockets is no message", strings.Join(words, " "), len(came)))
+	return fail(fmt.Errorf("invalid message %q with %d sockets", strings.Join(words, " "), len(came)))
 }
 
 // drop gives up the socket of a name, if there is one.
@@ -145,7 +145,7 @@ func (d *Desk) drop(name string) {
 	d.held = slices.Delete(d.held, i, i+1)
 	d.server.Withdraw(h.at)
 	h.socket.Close()
-	d.log.Info("another server listens at an address from now on", "was", name, "address", h.at.String())
+	d.log.Info("address handed over to another server", "was", name, "address", h.at.String())
 }
 
 // addressOf is where a socket listens.
@@ -161,5 +161,5 @@ func addressOf(socket *os.File) (net.Addr, error) {
 	case *unix.SockaddrInet6:
 		return &net.TCPAddr{IP: at.Addr[:], Port: at.Port}, nil
 	}
-	return nil, errors.Join(errors.New("it is no TCP socket"), err)
+	return nil, errors.Join(errors.New("not a TCP socket"), err)
 }

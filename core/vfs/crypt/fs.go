@@ -136,7 +136,7 @@ func (s *FS) key(dir string, name keyName) (*dataKey, error) {
 			break
 		}
 	}
-	return nil, fmt.Errorf("%w: it is encrypted under data key %x, which no %s here has", ErrWrongKey, name, RingName)
+	return nil, fmt.Errorf("%w: the file is encrypted with data key %x, which is not in any %s here", ErrWrongKey, name, RingName)
 }
 
 // Open opens a file. A new one is a log with os.O_APPEND and a whole file without. Files are written at their end only.
@@ -184,11 +184,11 @@ func (f *file) begin() error {
 	case headerTorn(h):
 		return f.beginTorn()
 	case n < headerLen || !bytes.HasPrefix(h, headerMagic):
-		return &BadFile{f.name, 0, 0, "write it anew with encryption on, or see `cachesrv keys encrypt`", ErrPlain}
+		return &BadFile{f.name, 0, 0, "rewrite it with encryption enabled, or see `cachesrv keys encrypt`", ErrPlain}
 	}
 	name, version := headerKey(h)
 	if version != 1 {
-		return &BadFile{f.name, 8, 0, fmt.Sprintf("version %d of the container is not known", version), ErrDamaged}
+		return &BadFile{f.name, 8, 0, fmt.Sprintf("unsupported container version %d", version), ErrDamaged}
 	}
 	k, err := f.s.key(filepath.Dir(f.name), name)
 	if errors.Is(err, ErrWrongKey) {

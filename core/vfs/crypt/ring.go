@@ -49,7 +49,7 @@ func newDataKey(w Wrapper) (*dataKey, error) {
 func wrapped(key []byte, w Wrapper) (*dataKey, error) {
 	blob, err := w.Wrap(key)
 	if err != nil {
-		return nil, fmt.Errorf("a data key cannot be wrapped: %w", err)
+		return nil, fmt.Errorf("cannot wrap a data key: %w", err)
 	}
 	return &dataKey{keyName(keyID(key)), key, w.Name(), blob}, nil
 }
@@ -66,7 +66,7 @@ func (r ring) text() []byte {
 	return b.Bytes()
 }
 
-var errRing = errors.New("the file of wrapped keys is damaged")
+var errRing = errors.New("the wrapped key file is damaged")
 
 // parseRing reads the file and unwraps the keys.
 func parseRing(text []byte, w Wrapper) (ring, error) {
@@ -89,7 +89,7 @@ func parseRing(text []byte, w Wrapper) (ring, error) {
 			err = ErrWrongKey
 		}
 		if err != nil {
-			return nil, fmt.Errorf("data key %x was wrapped by %s, this is %s: %w", k.name, k.by, w.Name(), err)
+			return nil, fmt.Errorf("data key %x was wrapped by %s, but the configured key is %s: %w", k.name, k.by, w.Name(), err)
 		}
 		r = append(r, k)
 	}

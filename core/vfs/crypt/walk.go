@@ -13,7 +13,7 @@ import (
 var ErrDamaged = errors.New("damaged")
 
 // ErrTorn says that a log ends in the middle of what was being written, as after a crash: everything before is good. It is an io.ErrUnexpectedEOF.
-var ErrTorn = fmt.Errorf("the end is torn: %w", io.ErrUnexpectedEOF)
+var ErrTorn = fmt.Errorf("incomplete write at the end of the file: %w", io.ErrUnexpectedEOF)
 
 // BadFile is what is wrong with a file.
 type BadFile struct {
@@ -72,9 +72,9 @@ type walker struct {
 
 // outcome of a step that gave no frame.
 var (
-	errNoFrame = errors.New("no frame begins here")
-	errShort   = errors.New("the frame is cut")
-	errOpen    = errors.New("the frame does not open")
+	errNoFrame = errors.New("invalid frame header")
+	errShort   = errors.New("the frame is truncated")
+	errOpen    = errors.New("the frame cannot be decrypted")
 )
 
 // head looks at the next frame's clear part. io.EOF at the end of the file.
@@ -152,7 +152,7 @@ func (k *walker) verdict(name string, why error) error {
 	e := &BadFile{name, k.sealed, k.plain, why.Error(), ErrDamaged}
 	if k.seal.kind == kindWhole {
 		if why == io.EOF {
-			e.What = "the file ends without its mark"
+			e.What = "the end-of-file marker is missing"
 		}
 		return e
 	}
@@ -161,7 +161,7 @@ func (k *walker) verdict(name string, why error) error {
 		return err
 	}
 	if promised {
-		e.What += ", though it was on the disk before what follows"
+		e.What += ", although it was synced to disk before the data that follows"
 	} else {
 		e.Err = ErrTorn
 	}

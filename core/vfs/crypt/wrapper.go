@@ -62,7 +62,7 @@ func decodeKey(text []byte) ([]byte, error) {
 			return b, nil
 		}
 	}
-	return nil, fmt.Errorf("a key is %d bytes, plain or in hexadecimal or base64; this is something else of %d bytes", KeyLen, len(text))
+	return nil, fmt.Errorf("a key must be %d bytes (raw, hexadecimal or base64); got %d bytes in none of these formats", KeyLen, len(text))
 }
 
 // NewKeyText makes a key in the form of a key file.

@@ -14,7 +14,7 @@ import (
 // sealAtOnce is how many plain bytes are sealed before they are handed down.
 const sealAtOnce = 16 * maxPlain
 
-var errMiddle = errors.New("an encrypted file is written at its end only")
+var errMiddle = errors.New("encrypted files are append-only")
 
 // ready looks whether the file may be written, and takes away what lies behind its end.
 func (f *file) ready() error {

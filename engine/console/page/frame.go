@@ -64,8 +64,8 @@ func (f *Frame) Show(w http.ResponseWriter, name string, v View) {
 	v.Base = f.base
 	var b bytes.Buffer
 	if err := f.pages[name].Execute(&b, v); err != nil {
-		f.log.Error("a page cannot be made", "page", name, "error", err)
-		http.Error(w, "This page cannot be made; the log says why.", http.StatusInternalServerError)
+		f.log.Error("cannot render a console page", "page", name, "error", err)
+		http.Error(w, "Cannot render this page; see the server log.", http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")

@@ -19,7 +19,7 @@ const (
 )
 
 // TooManyLogins is the message for a request that Throttle.Admit has rejected.
-const TooManyLogins = "Too many logins from this address have failed. Try again in a moment."
+const TooManyLogins = "Too many failed logins from this address. Try again shortly."
 
 // Throttle limits how fast one address can try credentials.
 type Throttle struct {

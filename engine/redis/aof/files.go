@@ -15,7 +15,7 @@ import (
 )
 
 // ErrStray says that there are files of a log without their manifest.
-var ErrStray = errors.New("there are files of an append-only file, but no manifest that says how they belong together")
+var ErrStray = errors.New("append-only files exist, but their manifest is missing")
 
 // ours tells a name that the log called name gives to its files: n is the number, 0 for temporary ones.
 func ours(file, name string) (n int64, ok bool) {

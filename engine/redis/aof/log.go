@@ -126,8 +126,8 @@ const (
 // Errors of a log.
 var (
 	ErrClosed  = errors.New("the log is closed")
-	errNoFile  = errors.New("the file was given up")
-	errTooMuch = errors.New("too much is waiting to be written")
+	errNoFile  = errors.New("the file was abandoned")
+	errTooMuch = errors.New("the write buffer is full")
 )
 
 // Open makes a log that writes what changes brings from now on to file, which is its own; what is there behind size is cut. With nil it writes nothing before the first

@@ -57,9 +57,9 @@ var (
 	ErrSequence  = errors.New("Found a non-monotonic sequence number")
 	ErrType      = errors.New("Unknown AOF file type")
 	ErrTwice     = errors.New("Found the same file twice")
-	ErrSum       = errors.New("The AOF manifest file does not have the checksum that it says")
+	ErrSum       = errors.New("The AOF manifest file has a checksum mismatch")
 	ErrTooLong   = errors.New("The AOF manifest file is too long")
-	errNoNewline = fmt.Errorf("%w: the last line has no end", ErrFormat)
+	errNoNewline = fmt.Errorf("%w: the last line is unterminated", ErrFormat)
 )
 
 // Parse reads a manifest. Everything it does not know makes an error, except for keys of a line that a later version may have.

@@ -160,18 +160,18 @@ func (r *Reader) parse() (kind Kind, n, need int, err error) {
 	case '\n': // a gap as a primary has sent it; earlier releases stored it so
 		return Annotation, len(b) - len(bytes.TrimLeft(b, "\n")), 0, nil
 	}
-	return 0, 0, 0, r.damaged(fmt.Sprintf("%q where a record or an annotation should begin", b[0]), false)
+	return 0, 0, 0, r.damaged(fmt.Sprintf("expected a record or an annotation, got %q", b[0]), false)
 }
 
 func (r *Reader) annotation(b []byte) (kind Kind, n, need int, err error) {
 	end := bytes.IndexByte(b[:min(len(b), longestLine)], '\n')
 	switch {
 	case end < 0 && len(b) >= longestLine:
-		return 0, 0, 0, r.damaged("an annotation that does not end", false)
+		return 0, 0, 0, r.damaged("unterminated annotation", false)
 	case end < 0:
 		return 0, 0, len(b) + 1, errShort
 	case b[end-1] != '\r':
-		return 0, 0, 0, r.damaged("an annotation without a proper end", false)
+		return 0, 0, 0, r.damaged("annotation with an invalid terminator", false)
 	}
 	line := b[:end-1]
 	n = end + 1
@@ -181,13 +181,13 @@ func (r *Reader) annotation(b []byte) (kind Kind, n, need int, err error) {
 	case bytes.HasPrefix(line, []byte(sumMark)):
 		var ok bool
 		if r.sum, r.synced, ok = parseSum(line); !ok {
-			return 0, 0, 0, r.damaged("a checksum that cannot be read", false)
+			return 0, 0, 0, r.damaged("invalid checksum annotation", false)
 		}
 		return Sum, n, 0, nil
 	case bytes.HasPrefix(line, []byte(timeMark)):
 		seconds, used := digitsOf(line[len(timeMark):])
 		if used == 0 || used != len(line)-len(timeMark) {
-			return 0, 0, 0, r.damaged("a time that cannot be read", false)
+			return 0, 0, 0, r.damaged("invalid timestamp annotation", false)
 		}
 		r.Seconds = seconds
 		return Time, n, 0, nil
@@ -201,7 +201,7 @@ func (r *Reader) record(b []byte) (kind Kind, n, need int, err error) {
 		return 0, 0, need, err
 	}
 	if count < 1 {
-		return 0, 0, 0, r.damaged("a record without words", false)
+		return 0, 0, 0, r.damaged("record without arguments", false)
 	}
 	r.Words = r.Words[:0]
 	for ; count > 0; count-- {
@@ -209,7 +209,7 @@ func (r *Reader) record(b []byte) (kind Kind, n, need int, err error) {
 			return 0, 0, at + 1, errShort
 		}
 		if b[at] != '$' {
-			return 0, 0, 0, r.damaged(fmt.Sprintf("%q where a word should begin", b[at]), false)
+			return 0, 0, 0, r.damaged(fmt.Sprintf("expected an argument, got %q", b[at]), false)
 		}
 		length, from, need, err := r.count(b, at)
 		if err != nil {
@@ -220,7 +220,7 @@ func (r *Reader) record(b []byte) (kind Kind, n, need int, err error) {
 			return 0, 0, to + 2, errShort
 		}
 		if b[to] != '\r' || b[to+1] != '\n' {
-			return 0, 0, 0, r.damaged("a word without a proper end", false)
+			return 0, 0, 0, r.damaged("argument with an invalid terminator", false)
 		}
 		r.Words = append(r.Words, b[from:to:to])
 		at = to + 2
@@ -234,18 +234,18 @@ func (r *Reader) count(b []byte, at int) (n int64, after, need int, err error) {
 	n, used := digitsOf(rest)
 	if used+1 >= len(rest) {
 		if used < len(rest) && rest[used] != '\r' {
-			return 0, 0, 0, r.damaged("a length that is no number", false)
+			return 0, 0, 0, r.damaged("length is not a number", false)
 		}
 		if used > longestCount {
-			return 0, 0, 0, r.damaged("a length that does not end", false)
+			return 0, 0, 0, r.damaged("unterminated length", false)
 		}
 		return 0, 0, len(b) + 1, errShort
 	}
 	if used == 0 || rest[used] != '\r' || rest[used+1] != '\n' || used > 1 && rest[0] == '0' {
-		return 0, 0, 0, r.damaged("a length that is no number", false)
+		return 0, 0, 0, r.damaged("length is not a number", false)
 	}
 	if n > 1<<40 {
-		return 0, 0, 0, r.damaged("a length that cannot be", false)
+		return 0, 0, 0, r.damaged("length out of range", false)
 	}
 	return n, at + 1 + used + 2, 0, nil
 }

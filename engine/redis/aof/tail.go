@@ -32,7 +32,7 @@ const (
 // TailName is what the tail of the log name is called.
 func TailName(name string) string { return name + ".tail" }
 
-var errNoTail = errors.New("this is no tail of an append-only file")
+var errNoTail = errors.New("invalid append-only file tail")
 
 // SaveTail keeps the last bytes of the stream that the present file does not have, most at most: call it before the files are removed that have them. The caller does nothing else
 // with the files of the log meanwhile.

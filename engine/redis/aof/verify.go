@@ -106,7 +106,7 @@ func (v *verifier) step() error {
 		switch {
 		case isWord(word, "MULTI"):
 			if v.multi {
-				return v.r.damaged("a transaction inside a transaction", false)
+				return v.r.damaged("nested transaction", false)
 			}
 			v.multi = true
 		case isWord(word, "EXEC"):
@@ -144,7 +144,7 @@ func (v *verifier) sum() error {
 	said := v.r.sum
 	if said.n != 0 { // 0 begins a new group behind what nothing covers
 		if said.n != v.group.n || said.crc != v.group.crc {
-			return &Damage{File: v.r.name, Offset: v.sealed, Why: fmt.Sprintf("the checksum at offset %d does not fit the %d bytes before it", v.r.Offset, v.r.Offset-v.sealed)}
+			return &Damage{File: v.r.name, Offset: v.sealed, Why: fmt.Sprintf("the checksum at offset %d does not match the preceding %d bytes", v.r.Offset, v.r.Offset-v.sealed)}
 		}
 		v.res.Groups++
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // ErrInstance says that the instance's role was asked for and forbidden.
-var ErrInstance = errors.New("AWS_EC2_METADATA_DISABLED forbids to ask for the instance's role")
+var ErrInstance = errors.New("AWS_EC2_METADATA_DISABLED prevents fetching the instance role's credentials")
 
 // provider gives the first of these that there is: keys, a web identity's token (as Kubernetes hands them to a pod), the profile of the shared files. The instance's role
 // is looked for at an address of its own, and only if the account says so. nil: requests are from nobody.

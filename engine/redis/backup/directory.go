@@ -72,7 +72,7 @@ func listFiles(files vfs.FS, dir string, l Layout) (names []string, err error) {
 		names = append(names, l.Snapshot)
 	}
 	if len(names) == 0 {
-		return nil, fmt.Errorf("%s holds neither %s nor %s", dir, path.Join(l.LogDir, aof.ManifestName(l.Log)), l.Snapshot)
+		return nil, fmt.Errorf("%s contains neither %s nor %s", dir, path.Join(l.LogDir, aof.ManifestName(l.Log)), l.Snapshot)
 	}
 	return names, nil
 }

@@ -91,7 +91,7 @@ func downloadPart(ctx context.Context, s Store, m *Manifest, i, j int, to io.Wri
 		return fmt.Errorf("part %s in %s: %w", name, s, err)
 	}
 	if n != p.Size {
-		return fmt.Errorf("part %s in %s: it has not the %d bytes that the manifest says: %w", name, s, p.Size, ErrDamaged)
+		return fmt.Errorf("part %s in %s: its size is not the %d bytes listed in the manifest: %w", name, s, p.Size, ErrDamaged)
 	}
 	if got := hex.EncodeToString(h.Sum(nil)); got != p.SHA256 {
 		return fmt.Errorf("part %s in %s: its SHA-256 is %s and should be %s: %w", name, s, got, p.SHA256, ErrDamaged)

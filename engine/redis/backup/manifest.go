@@ -71,7 +71,7 @@ func (m *Manifest) object(file, part int) string {
 }
 
 // ErrManifest says that a manifest is not what Append writes.
-var ErrManifest = errors.New("not a manifest of a backup")
+var ErrManifest = errors.New("invalid backup manifest")
 
 // parseManifest reads a manifest and believes nothing.
 func parseManifest(b []byte, id string) (*Manifest, error) {
@@ -80,10 +80,10 @@ func parseManifest(b []byte, id string) (*Manifest, error) {
 		return nil, fmt.Errorf("%w: %w", ErrManifest, err)
 	}
 	if m.Format != Format {
-		return nil, fmt.Errorf("%w: form %d is not known here", ErrManifest, m.Format)
+		return nil, fmt.Errorf("%w: unsupported format version %d", ErrManifest, m.Format)
 	}
 	if m.ID != id {
-		return nil, fmt.Errorf("%w: it says that it is %q's", ErrManifest, m.ID)
+		return nil, fmt.Errorf("%w: it belongs to backup %q", ErrManifest, m.ID)
 	}
 	names, whole := map[string]bool{}, int64(0)
 	for i := range m.Files {
@@ -95,12 +95,12 @@ func parseManifest(b []byte, id string) (*Manifest, error) {
 		size := int64(0)
 		for _, p := range f.Parts {
 			if p.Size < 0 || p.Size > f.Size-size || !isHash(p.SHA256) {
-				return nil, fmt.Errorf("%w: the parts of %s", ErrManifest, f.Name)
+				return nil, fmt.Errorf("%w: invalid parts of %s", ErrManifest, f.Name)
 			}
 			size += p.Size
 		}
 		if size != f.Size || !isHash(f.SHA256) {
-			return nil, fmt.Errorf("%w: the parts of %s", ErrManifest, f.Name)
+			return nil, fmt.Errorf("%w: invalid parts of %s", ErrManifest, f.Name)
 		}
 		whole += f.Size
 	}
@@ -121,7 +121,7 @@ func (m *Manifest) text() ([]byte, error) {
 }
 
 // ErrNoBackup says that there is no backup of that name.
-var ErrNoBackup = errors.New("there is no such backup")
+var ErrNoBackup = errors.New("no such backup")
 
 // Load reads the manifest of a backup. The word latest is the youngest whole one.
 func Load(ctx context.Context, s Store, id string) (*Manifest, error) {
@@ -135,7 +135,7 @@ func Load(ctx context.Context, s Store, id string) (*Manifest, error) {
 				return list[i].Manifest, nil
 			}
 		}
-		return nil, fmt.Errorf("%s: %w: none is whole", s, ErrNoBackup)
+		return nil, fmt.Errorf("%s: %w: none is complete", s, ErrNoBackup)
 	}
 	if !isID(id) {
 		return nil, fmt.Errorf("%q: %w: names look like 20261128T053412Z-0a1b2c", id, ErrNoBackup)

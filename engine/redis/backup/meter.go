@@ -27,7 +27,7 @@ type Meter struct {
 }
 
 // ErrStalled says that nothing has moved for too long.
-var ErrStalled = errors.New("the transfer stands still")
+var ErrStalled = errors.New("the transfer stalled")
 
 // Watch gives the context of a transfer. The end must be called.
 func (m *Meter) Watch(ctx context.Context) (watched context.Context, end func()) {

@@ -34,8 +34,8 @@ type Pulled struct {
 
 // Errors of Pull that are not the network's.
 var (
-	ErrRefused = errors.New("the server refuses")
-	ErrStrange = errors.New("the server answers with something that is no snapshot")
+	ErrRefused = errors.New("the server refused the request")
+	ErrStrange = errors.New("the server's reply is not a snapshot")
 )
 
 // Pull asks a server for a snapshot as of now and writes it to w. Servers of all makes that speak SYNC understand this; the data is consistent while

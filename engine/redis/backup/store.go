@@ -68,7 +68,7 @@ func AccountFrom(a Account, env func(string) string) Account {
 }
 
 // ErrTarget says that a target makes no sense.
-var ErrTarget = errors.New("a target is a directory or s3://bucket/prefix")
+var ErrTarget = errors.New("the target must be a directory or s3://bucket/prefix")
 
 // OpenStore opens a target: s3://bucket/prefix, or a directory.
 func OpenStore(target string, a Account) (Store, error) {

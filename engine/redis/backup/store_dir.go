@@ -42,7 +42,7 @@ func (d *dirStore) Put(ctx context.Context, name string, r io.ReadSeeker, size i
 	}
 	n, err := io.Copy(struct{ io.Writer }{f}, &contextReader{ctx, r})
 	if err == nil && n != size {
-		err = fmt.Errorf("%s: %d bytes came, and not %d", path, n, size)
+		err = fmt.Errorf("%s: received %d bytes, expected %d", path, n, size)
 	}
 	if err == nil {
 		err = f.Sync()

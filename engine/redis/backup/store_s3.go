@@ -112,7 +112,7 @@ func (s *s3Store) told(ctx context.Context, name string, err error) error {
 	} else if code := minio.ToErrorResponse(err).Code; code == minio.NoSuchKey {
 		err = fs.ErrNotExist
 	} else if code == minio.AccessDenied && s.nobody {
-		err = fmt.Errorf("%w (there are no credentials: no keys, no web identity's token, no profile)", err)
+		err = fmt.Errorf("%w (no credentials found: no access keys, web identity token or profile)", err)
 	}
 	return fmt.Errorf("s3://%s/%s%s: %w", s.bucket, s.prefix, name, err)
 }

@@ -127,7 +127,7 @@ func (a *appendOnly) takeLock() error {
 	path := a.e.DataFile(backup.LogLock)
 	shared, err := a.e.Files.Share(path)
 	if errors.Is(err, vfs.ErrLocked) {
-		return fmt.Errorf("another server is using this data directory: it holds the lock %s. Stop it, or give this one a directory of its own with dir", path)
+		return fmt.Errorf("another server is using this data directory: it holds the lock %s. Stop it, or set a different dir for this server", path)
 	}
 	if err != nil {
 		return fmt.Errorf("the data directory cannot be locked: %w", err)
@@ -138,7 +138,7 @@ func (a *appendOnly) takeLock() error {
 		_ = shared.Close()
 	}
 	if errors.Is(err, vfs.ErrLocked) {
-		return fmt.Errorf("another server is using this data directory with the same append-only file: it holds the lock %s. Stop it, or give this one a file of its own with appendfilename, appenddirname or dir", path)
+		return fmt.Errorf("another server is using this data directory with the same append-only file: it holds the lock %s. Stop it, or set a different appendfilename, appenddirname or dir for this server", path)
 	}
 	if err != nil {
 		return fmt.Errorf("the append-only file cannot be locked: %w", err)
@@ -154,13 +154,13 @@ func (a *appendOnly) hooks() aof.Hooks {
 		Moved: e.server.GateMoved,
 		Failed: func(err error) {
 			file, offset := a.place()
-			e.log.Error("Error writing to the AOF file. Writes are refused until it works again, and what was not kept is not acknowledged",
+			e.log.Error("Error writing to the AOF file. Writes are refused until the error clears, and unpersisted writes are not acknowledged",
 				"file", file, "offset", offset, "error", err)
 			a.judge(err)
 		},
 		Broken: func(err error) {
 			file, offset := a.place()
-			e.log.Error("The AOF file was given up, since what was written to it may be lost. Writes are refused until it has been written anew",
+			e.log.Error("The AOF file was abandoned because data written to it may be lost. Writes are refused until it has been rewritten",
 				"file", file, "offset", offset, "error", err)
 			a.judge(err)
 			a.ring()
@@ -261,7 +261,7 @@ func (e *Engine) Log() *aof.Log { return e.aof.log.Load() }
 // close is the end of the server.
 func (a *appendOnly) close() {
 	if err := a.drop(); err != nil && !errors.Is(err, aof.ErrClosed) {
-		a.e.log.Error("The AOF file could not be made safe at the end", "error", err)
+		a.e.log.Error("Cannot sync the AOF file at shutdown", "error", err)
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()

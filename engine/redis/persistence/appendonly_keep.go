@@ -45,7 +45,7 @@ func (a *appendOnly) look(ticked bool) {
 	a.starting.Unlock()
 	switch {
 	case err != nil:
-		a.e.log.Error("The append-only file cannot be turned on. It is tried again", "error", err)
+		a.e.log.Error("Cannot enable the append-only file. Retrying", "error", err)
 		return
 	case !on && l != nil:
 		a.turnOff()
@@ -125,6 +125,6 @@ func (a *appendOnly) turnOff() {
 	}
 	defer a.e.Finish()
 	if err := a.drop(); err != nil && !errors.Is(err, aof.ErrClosed) {
-		a.e.log.Error("The append-only file could not be made safe when it was turned off", "error", err)
+		a.e.log.Error("Cannot sync the append-only file while disabling it", "error", err)
 	}
 }

@@ -74,7 +74,7 @@ func (a *appendOnly) resume(m *aof.Manifest) error {
 		e.log.Info("removed a file that the AOF manifest does not list", "file", file)
 	}
 	if err != nil {
-		e.log.Warn("files that belong to nothing could not be removed", "error", err)
+		e.log.Warn("cannot remove orphaned AOF files", "error", err)
 	}
 	a.sweepOthers()
 	a.ages(m)
@@ -112,7 +112,7 @@ func (a *appendOnly) sweepOthers() {
 			continue
 		}
 		if err := a.e.Files.Remove(a.e.DataFile(f.Name())); err == nil {
-			a.e.log.Info("removed what another server has left that was killed", "file", f.Name())
+			a.e.log.Info("removed a temporary file left by a killed server", "file", f.Name())
 		}
 	}
 }
@@ -151,13 +151,13 @@ func (a *appendOnly) adopt() (*aof.Manifest, error) {
 	} else if err != nil {
 		return nil, err
 	} else if info.IsDir() {
-		return nil, fmt.Errorf("%s is a directory, where an append-only file might be", old)
+		return nil, fmt.Errorf("%s is a directory, expected an append-only file", old)
 	}
 	m := &aof.Manifest{Base: &aof.Entry{Name: a.name(), Seq: 1, Type: aof.Base}}
 	if err := m.Save(a.e.Files, a.dir(), a.name()); err != nil {
 		return nil, err
 	}
-	a.e.log.Info("Successfully migrated an old-style AOF configuration: the file is the base now", "file", old, "directory", a.dir())
+	a.e.log.Info("Successfully migrated an old-style AOF configuration: the file is now the base file", "file", old, "directory", a.dir())
 	return m, nil
 }
 
@@ -208,10 +208,10 @@ func (a *appendOnly) load(m *aof.Manifest) (r *logLoader, err error) {
 	e.log.Info(fmt.Sprintf("DB loaded from append only file: %.3f seconds", time.Since(began).Seconds()), "records", r.records, "bytes", total)
 	told := r.to.Outcome()
 	if f := told.Failed; f.N > 0 {
-		e.log.Warn("some records of the AOF were answered with an error and changed nothing", "records", f.N, "first", f.First)
+		e.log.Warn("some AOF records returned an error and changed nothing", "records", f.N, "first", f.First)
 	}
 	if p := told.Passed; p.N > 0 {
-		e.log.Warn("some records of the AOF are commands that change nothing, and were left out", "records", p.N, "first", p.First)
+		e.log.Warn("some AOF records are not write commands and were skipped", "records", p.N, "first", p.First)
 	}
 	return r, nil
 }
@@ -265,11 +265,11 @@ func (r *logLoader) file(entry aof.Entry, last bool) (end int64, err error) {
 		return 0, fmt.Errorf("Bad file format reading the append only file: %w. The record is intact, but this server cannot run it. Do not truncate the file: "+
 			"load it into the server that wrote it (with its modules and rename-command lines), delete or convert the data that needs the command, and run BGREWRITEAOF there", res.Damage)
 	case !last || !res.Torn:
-		return 0, fmt.Errorf("Bad file format reading the append only file: %w. Make a backup of the directory, then look at the damage with cachesrv check aof %s, and cut it off with --fix", res.Damage, path)
+		return 0, fmt.Errorf("Bad file format reading the append only file: %w. Back up the directory, inspect the damage with cachesrv check aof %s, then truncate the file with --fix", res.Damage, path)
 	case !e.settings.Bool("aof-load-truncated"):
-		return 0, fmt.Errorf("Unexpected end of file reading the append only file: %w. You can cut it off with cachesrv check aof --fix %s, or start with aof-load-truncated yes", res.Damage, path)
+		return 0, fmt.Errorf("Unexpected end of file reading the append only file: %w. Truncate it with cachesrv check aof --fix %s, or start with aof-load-truncated yes", res.Damage, path)
 	}
-	e.log.Warn("!!! Warning: short read while loading the AOF file "+entry.Name+"!!! What is behind the last whole record is cut off, because aof-load-truncated is enabled",
+	e.log.Warn("!!! Warning: short read while loading the AOF file "+entry.Name+"!!! Truncating the AOF after the last complete record, because aof-load-truncated is enabled",
 		"offset", res.Good, "bytes", size-res.Good, "why", res.Damage.Why)
 	if err := f.Truncate(res.Good); err != nil {
 		return 0, err
@@ -287,9 +287,9 @@ func (r *logLoader) cutOff(f vfs.File, path string, size int64, last bool) error
 	case !last:
 		return fmt.Errorf("Bad file format reading the append only file: %w", err)
 	case !r.a.e.settings.Bool("aof-load-truncated"):
-		return fmt.Errorf("Unexpected end of file reading the append only file: %w. You can cut it off with cachesrv check aof --fix %s, or start with aof-load-truncated yes", err, path)
+		return fmt.Errorf("Unexpected end of file reading the append only file: %w. Truncate it with cachesrv check aof --fix %s, or start with aof-load-truncated yes", err, path)
 	}
-	r.a.e.log.Warn("!!! Warning: short read while loading the AOF file "+path+"!!! What is behind the last whole record is cut off, because aof-load-truncated is enabled",
+	r.a.e.log.Warn("!!! Warning: short read while loading the AOF file "+path+"!!! Truncating the AOF after the last complete record, because aof-load-truncated is enabled",
 		"offset", size, "why", err.Error())
 	return nil
 }

@@ -36,7 +36,7 @@ func (a *appendOnly) replaceFiles(ctx context.Context) error {
 	}
 	w := rewriting{a: a, l: l, m: m, rdb: a.e.settings.Bool("aof-use-rdb-preamble")}
 	if l != nil && !l.Good() && !l.Anew() {
-		return errors.New("writing to the present files does not work")
+		return errors.New("writes to the current files are failing")
 	}
 	if err := w.begin(); err != nil {
 		return err
@@ -50,7 +50,7 @@ func (a *appendOnly) replaceFiles(ctx context.Context) error {
 	}
 	if l != nil { // replicas that are away want to go on, also from a server that is killed now
 		if err := l.SaveTail(a.e.Files, a.dir(), a.name(), a.e.changes.Keeps()); err != nil {
-			a.e.log.Warn("the end of the former AOF files could not be kept for replicas", "error", err)
+			a.e.log.Warn("cannot retain the tail of the previous AOF files for replicas", "error", err)
 		}
 	}
 	a.collect()
@@ -268,7 +268,7 @@ func (a *appendOnly) collect() {
 	known := a.manifest
 	a.mu.Unlock()
 	if _, err := aof.Tidy(a.e.Files, a.dir(), a.name(), known); err != nil {
-		a.e.log.Warn("files that belong to nothing could not be removed", "error", err)
+		a.e.log.Warn("cannot remove orphaned AOF files", "error", err)
 	}
 	a.mu.Lock()
 	old := a.oldFiles()
@@ -278,7 +278,7 @@ func (a *appendOnly) collect() {
 	}
 	for _, f := range old {
 		if err := a.e.Files.Remove(a.path(f.Name)); err != nil && !missing(err) {
-			a.e.log.Warn("an old file of the AOF could not be removed", "file", f.Name, "error", err)
+			a.e.log.Warn("cannot remove an old AOF file", "file", f.Name, "error", err)
 			return
 		}
 		if l := a.log.Load(); l != nil {
@@ -288,7 +288,7 @@ func (a *appendOnly) collect() {
 	m := known.Clone()
 	m.History = slices.DeleteFunc(m.History, func(f aof.Entry) bool { return slices.Contains(old, f) })
 	if err := m.Save(a.e.Files, a.dir(), a.name()); err != nil {
-		a.e.log.Warn("the AOF manifest could not be written", "error", err)
+		a.e.log.Warn("cannot write the AOF manifest", "error", err)
 		return
 	}
 	a.keepManifest(m)

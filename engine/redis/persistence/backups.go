@@ -125,7 +125,7 @@ func (e *Engine) youngestBackup() time.Time {
 		last, err = backup.Youngest(ctx, store)
 	}
 	if err != nil {
-		e.log.Warn("The target does not say when the last backup was made: the interval is counted from now", "target", e.settings.Get("backup-target"), "error", err)
+		e.log.Warn("Cannot get the time of the last backup from the target: the backup interval starts now", "target", e.settings.Get("backup-target"), "error", err)
 	}
 	return last
 }
@@ -174,10 +174,10 @@ func (e *Engine) BackUp() {
 		e.log.Info("Backup finished", "id", m.ID, "target", e.settings.Get("backup-target"), "bytes", m.Size, "took", time.Since(began).Round(time.Millisecond).String())
 	case ctx.Err() != nil:
 		err = engine.ErrStopped
-		e.log.Warn("A backup was given up because the server stops")
+		e.log.Warn("Backup aborted because the server is stopping")
 	default:
 		b.again = min(max(2*b.again, backupAgain), backupAgainMost)
-		e.log.Error("A backup has failed; serving goes on", "target", e.settings.Get("backup-target"), "error", err, "next try", e.NextBackup(time.Now()).Format(time.RFC3339))
+		e.log.Error("Backup failed; the server continues to serve clients", "target", e.settings.Get("backup-target"), "error", err, "next try", e.NextBackup(time.Now()).Format(time.RFC3339))
 	}
 }
 
@@ -208,14 +208,14 @@ func (e *Engine) backUpNow(ctx context.Context, now time.Time) (*backup.Manifest
 		return nil, err
 	}
 	if err := d.Discard(); err != nil {
-		e.log.Warn("what a backup has left could not be removed", "error", err)
+		e.log.Warn("cannot remove the leftover files of a backup", "error", err)
 	}
 	gone, err := backup.Prune(ctx, store, keep, now)
 	for _, id := range gone {
-		e.log.Info("An old backup was removed", "id", id)
+		e.log.Info("Removed an old backup", "id", id)
 	}
 	if err != nil {
-		e.log.Warn("old backups could not be removed", "target", store.String(), "error", err)
+		e.log.Warn("cannot remove old backups", "target", store.String(), "error", err)
 	}
 	return d.Manifest, nil
 }

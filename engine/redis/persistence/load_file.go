@@ -55,7 +55,7 @@ func (f *loadFile) apart(b []byte, read func([]byte) (int, error)) (int, error) 
 		return 0, engine.ErrStopped
 	}
 	got := make(chan readResult, 1)
-	engine.Go("read of what is loaded", f.e.log, func() {
+	engine.Go("read-ahead for loading", f.e.log, func() {
 		res := readResult{err: errReadPanic}
 		defer func() {
 			f.end()

@@ -36,7 +36,7 @@ func (e *Engine) Receive() *Received {
 }
 
 func (r *Received) failed(err error) {
-	r.a.e.log.Warn("The copy cannot be kept as it comes: the append-only file will be written anew behind it", "error", err)
+	r.a.e.log.Warn("Cannot write the full sync to disk as it arrives: the append-only file will be rewritten afterwards", "error", err)
 	r.Drop()
 }
 
@@ -54,7 +54,7 @@ func (r *Received) Write(b []byte) (int, error) {
 	if r.file != nil {
 		n, err := r.file.Write(b)
 		if r.size += int64(n); err == nil && n < len(b) {
-			err = errors.New("the disk does not take it")
+			err = errors.New("short write to disk")
 		}
 		if err != nil {
 			r.failed(err)

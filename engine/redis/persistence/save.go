@@ -176,7 +176,7 @@ func (e *Engine) sweepSnapshots() {
 			continue
 		}
 		if err := e.Files.Remove(filepath.Join(filepath.Dir(target), f.Name())); err == nil {
-			e.log.Info("removed what a snapshot has left that did not end", "file", f.Name())
+			e.log.Info("Removed temporary file of an incomplete snapshot", "file", f.Name())
 		}
 	}
 }
@@ -224,7 +224,7 @@ func (e *Engine) Save(ctx context.Context) error {
 	}()
 	err := e.dump(ctx, 0)
 	for errors.Is(err, errFlushed) && ctx.Err() == nil {
-		e.log.Info("Everything was flushed while it was being saved: the snapshot is begun anew")
+		e.log.Info("All data was flushed during the save: restarting the snapshot")
 		err = e.dump(ctx, 0)
 	}
 	if err != nil {
@@ -286,9 +286,9 @@ func (e *Engine) savedInBackground(ctx context.Context, cancel context.CancelFun
 	case err == nil:
 		e.log.Info("Background saving terminated with success")
 	case flushed:
-		e.log.Warn("Background saving was given up, since everything was flushed meanwhile")
+		e.log.Warn("Background saving aborted because all data was flushed")
 	case givenUp:
-		e.log.Warn("Background saving was given up")
+		e.log.Warn("Background saving aborted")
 	default:
 		e.log.Error("Background saving error: " + err.Error())
 	}
@@ -367,7 +367,7 @@ func (e *Engine) saveDue(now time.Time) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.scheduled {
-		return "A scheduled snapshot begins"
+		return "Starting a scheduled snapshot"
 	}
 	if s.failed && now.Sub(s.tried) <= e.SaveRetry {
 		return ""

@@ -15,7 +15,7 @@ type flushed struct {
 }
 
 // errFlushed ends a snapshot of data that was thrown away meanwhile.
-var errFlushed = errors.New("everything was flushed meanwhile")
+var errFlushed = errors.New("all data was flushed during the save")
 
 // Flushed takes note that all databases were emptied, while the store is still held: what is being saved is outdated, and begun anew. SaveFlushed has to follow, once nothing is
 // held any more.
@@ -41,7 +41,7 @@ func (e *Engine) SaveFlushed() {
 		return
 	}
 	if err := e.writeEmpty(); err != nil {
-		e.log.Error("After FLUSHALL the snapshot could not be replaced by an empty one: a restart would load the old data. The save rules try again", "error", err)
+		e.log.Error("Cannot replace the snapshot with an empty one after FLUSHALL: a restart would load the old data. The save rules will retry", "error", err)
 		return
 	}
 	s.knows = f.times

@@ -56,10 +56,10 @@ func (e *Engine) lockSnapshot() {
 	switch {
 	case told:
 	case errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS):
-		e.log.Warn("Snapshots cannot be saved here, and a stop that saves will fail: name a dir that may be written, or turn saving off with save \"\"", "error", err)
+		e.log.Warn("Cannot save snapshots in this directory, so a shutdown that saves will fail: set dir to a writable directory, or disable saving with save \"\"", "error", err)
 	case errors.Is(err, vfs.ErrLocked):
-		e.log.Warn("Another server saves to the same file: whichever saves last decides what the next start finds. "+
-			"Give this one a dir or a dbfilename of its own, or turn its saving off with save \"\"", "file", path)
+		e.log.Warn("Another server saves to the same file, and each overwrites the other's snapshot. Set a "+
+			"different dir or dbfilename for this server, or disable saving with save \"\"", "file", path)
 	}
 }
 

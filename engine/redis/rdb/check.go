@@ -48,7 +48,7 @@ type Checker struct {
 }
 
 // ErrTwice is what a start says of a key that the file has had before.
-var ErrTwice = errors.New("a key that is there already")
+var ErrTwice = errors.New("duplicate key")
 
 // Check is explained at the function.
 func (k Checker) Check(r io.Reader) (s Summary, err error) {

@@ -44,7 +44,7 @@ func (w *dealt) full(b []byte) []byte {
 	return b[:0]
 }
 
-var errVersions = errors.New("the files are of different versions")
+var errVersions = errors.New("the files have different RDB versions")
 
 // Deal takes a file. All of them have to be of one version, since their values are not written anew.
 func (d *Dealer) Deal(from io.Reader) error {

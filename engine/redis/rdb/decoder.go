@@ -35,7 +35,7 @@ func (d *Decoder) Open(kind Kind, b []byte) (n int, err error) {
 	r := &d.r
 	switch d.kind.Type() {
 	case None:
-		r.fail("no such kind")
+		r.fail("unknown value type")
 	case String:
 		r.text()
 	case Module:
@@ -64,7 +64,7 @@ func (d *Decoder) Open(kind Kind, b []byte) (n int, err error) {
 	return r.at, nil
 }
 
-const noElements = "a collection without elements"
+const noElements = "empty collection"
 
 // Close lets go of the value and of scratch space that grew large.
 func (d *Decoder) Close() {
@@ -110,7 +110,7 @@ func (d *Decoder) pack(r *reader) []byte {
 		good = pack.Intset(b).Valid(true)
 	}
 	if !good {
-		r.fail("packed bytes that are none")
+		r.fail("invalid packed encoding")
 		return nil
 	}
 	return b
@@ -152,10 +152,10 @@ const moduleLetters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz01234
 // checkModule refuses a value that only a module can read, by the module's name.
 func checkModule(kind Kind, r *reader) {
 	if kind == KindModule {
-		r.fail("a module's value in a format that was given up")
+		r.fail("module value in an obsolete format")
 		return
 	}
-	r.fail("a value of the module type " + moduleName(r.length()) + ", which is not here")
+	r.fail("a value of the module type " + moduleName(r.length()) + ", which is not supported")
 }
 
 // moduleName spells the name that is in the number of a module's type.

@@ -134,7 +134,7 @@ func (f *FileReader) header() error {
 		return err
 	}
 	if len(f.buf) < headerBytes || !Begins(f.buf) {
-		return &Damage{What: "this is no RDB file"}
+		return &Damage{What: "not an RDB file"}
 	}
 	name, least := magic, uint64(1)
 	if f.buf[0] == magicValkey[0] {
@@ -143,7 +143,7 @@ func (f *FileReader) header() error {
 	digits := string(f.buf[len(name):headerBytes])
 	version, err := strconv.ParseUint(digits, 10, 16)
 	if err != nil || version < least || version >= Valkey && name == magic {
-		return &Damage{At: int64(len(name)), What: fmt.Sprintf("%s has no version %q", name, digits)}
+		return &Damage{At: int64(len(name)), What: fmt.Sprintf("%s has an invalid version %q", name, digits)}
 	}
 	f.Version = int(version)
 	f.pass(headerBytes)
@@ -173,11 +173,11 @@ func (f *FileReader) record(r *reader) error {
 	}
 	switch op {
 	case opMeta: // prefix has taken that of Redis
-		r.fail("the state of slots that were being imported when Valkey wrote the file")
+		r.fail("unsupported slot import state: Valkey wrote the file during a slot migration")
 	case opSlot:
 		r.slot()
 	case opEarlyLib:
-		r.fail("a library in the form of a release candidate of 7.0, which was given up")
+		r.fail("function library in the obsolete format of a 7.0 release candidate")
 	case opLibrary:
 		return f.library(r)
 	case opModule:
@@ -218,7 +218,7 @@ func (f *FileReader) aux(r *reader) error {
 
 // unknown says what cannot be read, and by whom it was written.
 func (f *FileReader) unknown(number byte) string {
-	what := fmt.Sprintf("a value of no known kind: %d, in version %d of the file", number, f.Version)
+	what := fmt.Sprintf("unknown value type %d in RDB version %d", number, f.Version)
 	if f.writer != "" {
 		what += " (" + f.writer + ")"
 	}
@@ -231,7 +231,7 @@ func (f *FileReader) library(r *reader) error {
 		return nil
 	}
 	if f.libraries += t.Len(); f.libraries > maxLibraries {
-		r.fail("more texts of libraries than any server has")
+		r.fail("too much function library code")
 		return nil
 	}
 	if f.Library == nil {
@@ -247,7 +247,7 @@ func (f *FileReader) database(r *reader) {
 		most = uint64(f.Databases)
 	}
 	if r.ok() && db >= most {
-		r.fail(fmt.Sprintf("there are keys of database %d, and this server has %d databases (databases, in a cluster cluster-databases)", db, most))
+		r.fail(fmt.Sprintf("the data has keys in database %d, but this server has %d databases (set databases, or cluster-databases in cluster mode)", db, most))
 	}
 	if r.ok() {
 		f.db = int(db)
@@ -270,7 +270,7 @@ func (f *FileReader) end(r *reader) {
 		want := binary.LittleEndian.Uint64(b)
 		if want != 0 && !f.NoSum && pack.CRC64(f.sum, r.b[:at]) != want {
 			r.at = at
-			r.fail("the checksum is not that of the file")
+			r.fail("file checksum mismatch")
 			return
 		}
 	}

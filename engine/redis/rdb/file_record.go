@@ -50,7 +50,7 @@ func (c *Chunk) Next(d *Decoder, rec *Record) (bool, error) {
 			wrong := err.(*Corrupt)
 			if wrong.What == noElements {
 				c.r.skip(kind)
-				c.odd(rec, noElements+", which is left out")
+				c.odd(rec, noElements+", which is skipped")
 				continue
 			}
 			return false, &Damage{At: c.At() + int64(wrong.At), What: wrong.What, Key: string(rec.Key)}
@@ -58,7 +58,7 @@ func (c *Chunk) Next(d *Decoder, rec *Record) (bool, error) {
 		rec.Kind, rec.Value = kind, c.r.b[c.r.at:][:n]
 		c.r.at += n
 		if d.mended != "" {
-			c.odd(rec, d.mended+", which is put right")
+			c.odd(rec, d.mended+", which is repaired")
 		}
 		return true, nil
 	}
@@ -132,7 +132,7 @@ func (rec *Record) prefix(r *reader, version int) (op byte) {
 			}
 		default:
 			if op >= opSlot && !first {
-				r.fail("what belongs to a key stands before none")
+				r.fail("key metadata without a key")
 			}
 			return op
 		}
@@ -154,7 +154,7 @@ func (r *reader) seconds() int32 {
 // slot passes over what is said of a cluster's slot.
 func (r *reader) slot() {
 	if r.length() >= 1<<14 {
-		r.fail("a slot that no cluster has")
+		r.fail("slot number out of range")
 	}
 	r.length()
 	r.length()

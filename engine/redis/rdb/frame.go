@@ -22,7 +22,7 @@ const (
 const FootBytes = 10
 
 // ErrFrame says that a payload is cut, damaged, or of a version that is not known.
-var ErrFrame = errors.New("rdb: version or checksum of the payload are wrong")
+var ErrFrame = errors.New("rdb: wrong payload version or checksum")
 
 // AppendFoot ends the payload that starts at start in b.
 func AppendFoot(b []byte, start int) []byte {

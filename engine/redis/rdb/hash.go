@@ -19,7 +19,7 @@ const (
 	noExpiry   = 1 << 48
 )
 
-var errHalf = errors.New("a field without all that belongs to it")
+var errHalf = errors.New("incomplete hash field")
 
 // HasTTL tells that the value is of a kind in which fields have an expiry, 0 for never; its listpack then has three elements a field,
 // ordered by expiry with the zeroes at the end.
@@ -45,7 +45,7 @@ func (d *Decoder) walkHash(r *reader, to Fields) {
 	var base uint64 // the first expiry, to which others are relative
 	if d.kind == KindHashTTL || d.kind == KindHashPackTTL {
 		if base = uint64(r.millis()); base > noExpiry {
-			r.fail("a first expiry beyond the end of time")
+			r.fail("minimum expiry time out of range")
 		}
 	}
 	least := 2
@@ -65,7 +65,7 @@ func (d *Decoder) walkHash(r *reader, to Fields) {
 			at = r.length()
 			if d.kind == KindHashTTL && at > 0 {
 				if at > lastExpiry+1 {
-					r.fail("an expiry beyond the end of time")
+					r.fail("expiry time out of range")
 				}
 				at += base - 1
 			}
@@ -87,7 +87,7 @@ func (d *Decoder) walkHash(r *reader, to Fields) {
 			}
 		}
 		if at > lastExpiry {
-			r.fail("an expiry beyond the end of time")
+			r.fail("expiry time out of range")
 		}
 		if !r.ok() || !d.give(to.Field(field, value, int64(at))) {
 			return
@@ -106,7 +106,7 @@ func (d *Decoder) packedTTL(r *reader, c *cursor) uint64 {
 	if e.Text != nil {
 		n, ok := pack.ParseInt(e.Text)
 		if !ok {
-			r.fail("an expiry that is no number")
+			r.fail("expiry time is not a number")
 			return 0
 		}
 		e.Num = n

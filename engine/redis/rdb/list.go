@@ -59,7 +59,7 @@ func (d *Decoder) walkNode(r *reader, to Elements) bool {
 			packed = false
 		case packedNode:
 		default:
-			r.fail("a list node of no known form")
+			r.fail("unknown list node format")
 		}
 	}
 	b := r.text().view(&d.blob)
@@ -67,12 +67,12 @@ func (d *Decoder) walkNode(r *reader, to Elements) bool {
 	case !r.ok():
 		return false
 	case !packed && len(b) == 0:
-		r.fail("a list node without bytes")
+		r.fail("empty list node")
 		return false
 	case !packed:
 		return d.give(to.Element(b))
 	case f == listpack && !pack.Listpack(b).Valid(true) || f == ziplist && !pack.Ziplist(b).Valid(true):
-		r.fail("a list node whose packed bytes are none")
+		r.fail("list node with an invalid packed encoding")
 		return false
 	}
 	c := fromPack(f, b)

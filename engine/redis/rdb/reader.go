@@ -46,7 +46,7 @@ func (r *reader) left() int { return len(r.b) - r.at }
 func (r *reader) raw(n uint64) []byte {
 	if !r.ok() || n > uint64(r.left()) {
 		r.short = r.short || r.ok()
-		r.fail("ends too early")
+		r.fail("unexpected end of data")
 		return nil
 	}
 	at := r.at
@@ -82,7 +82,7 @@ func (r *reader) lengthFrom(c byte) uint64 {
 			return binary.BigEndian.Uint64(b)
 		}
 	default:
-		r.fail("no length where one should stand")
+		r.fail("invalid length encoding")
 	}
 	return 0
 }
@@ -91,7 +91,7 @@ func (r *reader) lengthFrom(c byte) uint64 {
 func (r *reader) count(size int) int {
 	n := r.length()
 	if n > uint64(r.left()/size) {
-		r.fail("announces more than there is")
+		r.fail("declared length exceeds the remaining data")
 		return 0
 	}
 	return int(n)
@@ -132,7 +132,7 @@ func (r *reader) score() float64 {
 	default:
 		f, ok := parseScore(r.raw(uint64(n)))
 		if !ok {
-			r.fail("a score that is no number")
+			r.fail("score is not a number")
 		}
 		return f
 	}
@@ -158,12 +158,12 @@ func (r *reader) text() Text {
 		size, n := r.length(), r.length()
 		raw := r.raw(size)
 		if got, ok := pack.LZFLen(raw); !r.ok() || !ok || n == 0 || uint64(got) != n {
-			r.fail("an LZF text that does not unpack")
+			r.fail("invalid LZF-compressed string")
 			return Text{}
 		}
 		return Text{raw: raw, num: int64(n), form: c}
 	default:
-		r.fail("a text of no known form")
+		r.fail("unknown string encoding")
 	}
 	return Text{}
 }

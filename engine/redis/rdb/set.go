@@ -13,7 +13,7 @@ import (
 type Members interface{ Member(text []byte) error }
 
 // errTwice is how a checking sink ends a walk.
-var errTwice = errors.New("the same element twice")
+var errTwice = errors.New("duplicate element")
 
 func (d *Decoder) checkSet(r *reader) {
 	d.same = d.kind.form() != texts

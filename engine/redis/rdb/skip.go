@@ -6,10 +6,10 @@ package rdb
 func (r *reader) skip(kind Kind) {
 	switch {
 	case kind.Type() == None:
-		r.fail("a record of no known kind")
+		r.fail("unknown record type")
 	case kind.Type() == Module:
 		if kind == KindModule {
-			r.fail("a module's value in a format that was given up")
+			r.fail("module value in an obsolete format")
 			return
 		}
 		r.skipModule()
@@ -49,7 +49,7 @@ func (r *reader) skipText() {
 		r.length()
 		r.raw(n)
 	default:
-		r.fail("a text of no known form")
+		r.fail("unknown string encoding")
 	}
 }
 
@@ -172,7 +172,7 @@ func (r *reader) moduleParts() {
 		case modText:
 			r.skipText()
 		default:
-			r.fail("a part of a module's value of no known form")
+			r.fail("unknown opcode in a module value")
 		}
 	}
 }

@@ -14,8 +14,8 @@ type Scores interface {
 }
 
 var (
-	errScore = errors.New("a score that is no number")
-	errOrder = errors.New("packed elements that are not in order")
+	errScore = errors.New("score is not a number")
+	errOrder = errors.New("packed elements out of order")
 )
 
 func (d *Decoder) checkSortedSet(r *reader) {
@@ -43,7 +43,7 @@ func (d *Decoder) walkSortedSet(r *reader, to Scores) {
 		case d.kind == KindZset2:
 			score = r.double()
 		case !c.more():
-			r.fail("a member without a score")
+			r.fail("member without a score")
 		default:
 			var ok bool
 			if score, ok = parseScore(c.next(&d.second)); !ok {

@@ -148,7 +148,7 @@ func (k Kind) tellsProducers() bool { return k == KindStream4 || k == KindStream
 func (d *Decoder) walkStreamNode(r *reader, to StreamSink) bool {
 	name := r.text().view(&d.first)
 	if len(name) != 16 {
-		r.fail("a stream node without an id")
+		r.fail("stream node without an ID")
 		return false
 	}
 	master := idOf(name)
@@ -157,7 +157,7 @@ func (d *Decoder) walkStreamNode(r *reader, to StreamSink) bool {
 		return false
 	}
 	if !pack.Listpack(b).Valid(true) {
-		r.fail("a stream node whose packed bytes are none")
+		r.fail("stream node with an invalid packed encoding")
 		return false
 	}
 	n, what := stream.CheckNode(b, stream.ID(master), stream.ID(d.str.last))
@@ -193,13 +193,13 @@ func (d *Decoder) streamHead(r *reader) (StreamHead, bool) {
 	switch {
 	case !r.ok():
 	case length != uint64(d.str.live):
-		r.fail("a stream with another length than it says")
+		r.fail("stream length does not match its entries")
 	case h.Last.Less(d.str.last):
-		r.fail("a stream whose last id is before its last entry")
+		r.fail("stream whose last ID is lower than its last entry")
 	case h.Added < length:
-		r.fail("a stream to which fewer entries were added than it has")
+		r.fail("stream whose entries-added counter is lower than its length")
 	case h.Last.Less(h.MaxDeleted):
-		r.fail("a stream that has deleted what it never had")
+		r.fail("stream whose max deleted ID is higher than its last ID")
 	}
 	return h, r.ok()
 }
@@ -215,7 +215,7 @@ func (d *Decoder) mendHead(h *StreamHead, length uint64) uint64 {
 	}
 	h.Added = max(h.Added, live)
 	if length != live || *h != was {
-		d.mended = "a stream whose counters do not fit its entries"
+		d.mended = "stream whose counters do not match its entries"
 	}
 	return live
 }
@@ -226,7 +226,7 @@ func (d *Decoder) walkGroup(r *reader, to StreamSink, head *StreamHead) bool {
 		return false
 	}
 	if !d.str.names.add(name) {
-		r.fail("two groups of one name")
+		r.fail("duplicate consumer group name")
 		return false
 	}
 	g := Group{Name: name, Last: r.id()}
@@ -236,7 +236,7 @@ func (d *Decoder) walkGroup(r *reader, to StreamSink, head *StreamHead) bool {
 		g.Read = int64(r.length())
 	}
 	if g.Read < -1 {
-		r.fail("a group that has read a negative number of entries")
+		r.fail("consumer group with a negative entries-read counter")
 	}
 	if !r.ok() || !d.give(to.Group(g)) || !d.groupPending(r) {
 		return false
@@ -252,7 +252,7 @@ func (d *Decoder) walkGroup(r *reader, to StreamSink, head *StreamHead) bool {
 	}
 	for i := range d.str.pending {
 		if !d.str.pending[i].taken {
-			r.fail("a pending entry that no consumer has")
+			r.fail("pending entry without a consumer")
 		}
 	}
 	return r.ok()
@@ -267,10 +267,10 @@ func (d *Decoder) groupPending(r *reader) bool {
 		id := r.rawID()
 		r.millis()
 		if r.length() > math.MaxInt64 {
-			r.fail("an entry delivered more often than can be counted")
+			r.fail("delivery count out of range")
 		}
 		if len(d.str.pending) > 0 && !last.Less(id) {
-			r.fail("pending entries that are not in order")
+			r.fail("pending entries out of order")
 		}
 		d.str.pending = append(d.str.pending, pendingAt{at: at})
 		last = id
@@ -288,11 +288,11 @@ func (d *Decoder) walkConsumer(r *reader, to StreamSink) bool {
 		return false
 	}
 	if !d.seen.add(c.Name) {
-		r.fail("two consumers of one name")
+		r.fail("duplicate consumer name")
 		return false
 	}
 	if c.Seen < 0 || c.Active < -1 {
-		r.fail("a consumer last seen before the beginning of time")
+		r.fail("consumer with a negative seen time")
 		return false
 	}
 	if !d.give(to.Consumer(c)) {
@@ -303,7 +303,7 @@ func (d *Decoder) walkConsumer(r *reader, to StreamSink) bool {
 	for i := 0; i < n && r.ok(); i++ {
 		id := r.rawID()
 		if i > 0 && !last.Less(id) {
-			r.fail("pending entries that are not in order")
+			r.fail("pending entries out of order")
 			return false
 		}
 		last = id
@@ -340,10 +340,10 @@ func (d *Decoder) claim(r *reader, id ID) (Pending, bool) {
 	}
 	switch {
 	case low == len(list) || idOf(r.b[list[low].at:]) != id:
-		r.fail("a consumer with an entry that its group has not pending")
+		r.fail("consumer with a pending entry that is missing from its group")
 		return Pending{}, false
 	case list[low].taken:
-		r.fail("a pending entry that two consumers have")
+		r.fail("pending entry owned by two consumers")
 		return Pending{}, false
 	}
 	list[low].taken = true

@@ -36,7 +36,7 @@ func (t Text) Fill(dst []byte) {
 		copy(dst, t.raw)
 	case lzfText:
 		if !pack.Decompress(dst, t.raw) {
-			panic("rdb: a text that was measured does not unpack")
+			panic("rdb: cannot decompress a string that was already validated")
 		}
 	default:
 		strconv.AppendInt(dst[:0], t.num, 10)

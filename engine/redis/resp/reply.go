@@ -16,7 +16,7 @@ type Refusal string
 func (r Refusal) Error() string { return string(r) }
 
 // ErrStrange says that the other end speaks another protocol.
-var ErrStrange = errors.New("this is no redis protocol")
+var ErrStrange = errors.New("invalid Redis protocol data")
 
 const (
 	deepestReply = 8

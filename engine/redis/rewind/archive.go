@@ -60,7 +60,7 @@ type Increment struct {
 }
 
 // ErrNothing says that a directory holds no data that a moment could be taken from.
-var ErrNothing = errors.New("neither an append-only file nor a snapshot is there")
+var ErrNothing = errors.New("no append-only file or snapshot found")
 
 // Open looks at a directory and reads all increments once.
 func Open(files vfs.FS, dir string, names Names) (*Archive, error) {

@@ -19,7 +19,7 @@ func (a *Archive) Describe() string {
 		if g.timed() {
 			fmt.Fprintf(&b, "%s: any second from %s to %s\n", what, Text(g.From()), Text(g.To()))
 		} else {
-			fmt.Fprintf(&b, "%s: from %s, without times\n", what, Text(g.From()))
+			fmt.Fprintf(&b, "%s: from %s, without timestamps\n", what, Text(g.From()))
 		}
 		if g.Base != nil {
 			fmt.Fprintf(&b, "  base %s: %d bytes, as of %s\n", g.Base.Name, g.Base.Size, Text(g.Base.At))
@@ -29,7 +29,7 @@ func (a *Archive) Describe() string {
 		}
 	}
 	if a.Unordered {
-		b.WriteString("old files are there too, but the manifest does not tell how they follow each other\n")
+		b.WriteString("older files exist too, but the manifest does not record their order\n")
 	}
 	if s := a.Snapshot; s != nil {
 		fmt.Fprintf(&b, "snapshot %s: %d bytes, as of %s\n", s.Name, s.Size, Text(s.At))
@@ -46,7 +46,7 @@ func describeIncrement(b *strings.Builder, inc *Increment) {
 	switch {
 	case r.Good == r.Size:
 	case r.Torn && inc.Latest:
-		fmt.Fprintf(b, "; its last %d bytes are torn and left out", r.Size-r.Good)
+		fmt.Fprintf(b, "; its last %d bytes are an incomplete write and are skipped", r.Size-r.Good)
 	case r.Damage != nil:
 		fmt.Fprintf(b, "; damaged at offset %d: %s", r.Damage.Offset, r.Damage.Why)
 	default:

@@ -19,7 +19,7 @@ type Moment struct {
 	command []string
 }
 
-var errMoment = errors.New("a time is written as 2026-11-23T10:15:30Z, as 2026-11-23 10:15:30 (local time), as seconds since 1970, or latest")
+var errMoment = errors.New("expected a time such as 2026-11-23T10:15:30Z, 2026-11-23 10:15:30 (local time), Unix seconds, or latest")
 
 // AtTime reads a time; the word latest is the end of the log.
 func AtTime(text string) (m Moment, err error) {
@@ -44,11 +44,11 @@ func AtTime(text string) (m Moment, err error) {
 func AtOffset(text string) (m Moment, err error) {
 	at := strings.LastIndexByte(text, ':')
 	if at <= 0 {
-		return m, fmt.Errorf("%q: an offset is written as FILE:OFFSET", text)
+		return m, fmt.Errorf("%q: expected FILE:OFFSET", text)
 	}
 	n, err := strconv.ParseInt(text[at+1:], 10, 64)
 	if err != nil || n < 0 {
-		return m, fmt.Errorf("%q: an offset is written as FILE:OFFSET, with a number of bytes", text)
+		return m, fmt.Errorf("%q: expected FILE:OFFSET, with the offset in bytes", text)
 	}
 	return Moment{file: filepath.Base(text[:at]), offset: n}, nil
 }
@@ -56,7 +56,7 @@ func AtOffset(text string) (m Moment, err error) {
 // Before reads a command's name and, where not every use of it is meant, its first arguments.
 func Before(text string) (m Moment, err error) {
 	if m.command = strings.Fields(text); len(m.command) == 0 {
-		return m, errors.New("say before which command, as in --before-command FLUSHALL")
+		return m, errors.New("specify a command, as in --before-command FLUSHALL")
 	}
 	return m, nil
 }

@@ -29,16 +29,16 @@ type Plan struct {
 }
 
 // ErrOutside says that a moment is not there.
-var ErrOutside = errors.New("that moment cannot be restored")
+var ErrOutside = errors.New("cannot restore to that point in time")
 
 func (a *Archive) outside(format string, args ...any) error {
-	return fmt.Errorf("%w: %s. What there is:\n%s", ErrOutside, fmt.Sprintf(format, args...), strings.TrimRight(a.Describe(), "\n"))
+	return fmt.Errorf("%w: %s. Available:\n%s", ErrOutside, fmt.Sprintf(format, args...), strings.TrimRight(a.Describe(), "\n"))
 }
 
 // Plan looks for a moment. now is for refusing what has not come yet.
 func (a *Archive) Plan(m Moment, now time.Time) (*Plan, error) {
 	if m.at > now.Unix() {
-		return nil, a.outside("%s lies in the future", Text(m.at))
+		return nil, a.outside("%s is in the future", Text(m.at))
 	}
 	if len(a.Generations) == 0 {
 		return a.planSnapshot(&m)
@@ -57,11 +57,11 @@ func (a *Archive) Plan(m Moment, now time.Time) (*Plan, error) {
 			continue
 		}
 		if !g.timed() {
-			return nil, a.outside("the log has no times (aof-timestamp-enabled was off when it was written); --at-offset, --before-command and --to latest work")
+			return nil, a.outside("the log has no timestamps (aof-timestamp-enabled was off when it was written); use --at-offset, --before-command or --to latest")
 		}
 		p, err := a.scan(i, &m)
 		if err == nil && p.Last < m.at && p.Left == 0 {
-			p.Notes = append(p.Notes, fmt.Sprintf("nothing was written from %s to %s, as far as the log tells", Text(max(p.Last, g.From())), Text(m.at)))
+			p.Notes = append(p.Notes, fmt.Sprintf("the log has no writes from %s to %s", Text(max(p.Last, g.From())), Text(m.at)))
 		}
 		return p, err
 	}
@@ -77,7 +77,7 @@ func (a *Archive) planSnapshot(m *Moment) (*Plan, error) {
 	case m.command != nil || m.file != "":
 		return nil, a.outside("there is no append-only file")
 	case !m.latest() && m.at != s.At:
-		return nil, a.outside("there is a snapshot and no append-only file: it gives one moment, %s, and not %s", Text(s.At), Text(m.at))
+		return nil, a.outside("there is a snapshot but no append-only file: only %s can be restored, not %s", Text(s.At), Text(m.at))
 	}
 	return &Plan{Snapshot: s, Last: s.At, from: a}, nil
 }
@@ -90,12 +90,12 @@ func (a *Archive) planOffset(m *Moment) (*Plan, error) {
 				continue
 			}
 			if m.offset > inc.Found.Size {
-				return nil, a.outside("%s has %d bytes, and offset %d lies behind them", inc.Name, inc.Found.Size, m.offset)
+				return nil, a.outside("%s has %d bytes, so offset %d is past its end", inc.Name, inc.Found.Size, m.offset)
 			}
 			return a.scan(i, m)
 		}
 	}
-	return nil, a.outside("%s is no increment of this log", m.file)
+	return nil, a.outside("%s is not an incremental file of this log", m.file)
 }
 
 // planCommand looks from the youngest generation back: the last use counts.
@@ -106,7 +106,7 @@ func (a *Archive) planCommand(m *Moment) (*Plan, error) {
 			return p, err
 		}
 	}
-	return nil, a.outside("no %s is in the log", strings.Join(m.command, " "))
+	return nil, a.outside("the log contains no %s", strings.Join(m.command, " "))
 }
 
 // scan goes through a generation up to the moment. nil for a command that is not there.
@@ -208,7 +208,7 @@ func (s *scanner) file(a *Archive, inc *Increment) error {
 		if res.Damage == nil {
 			return fmt.Errorf("%s: damaged at offset %d", a.path(inc.Name), res.Good)
 		}
-		return fmt.Errorf("the moment lies behind damage, up to which --at-offset %s:%d goes: %w", inc.Name, res.Good, res.Damage)
+		return fmt.Errorf("the log is damaged before that point; --at-offset %s:%d restores up to the damage: %w", inc.Name, res.Good, res.Damage)
 	}
 	p.Torn, s.found = res.Size-res.Good, true
 	return nil

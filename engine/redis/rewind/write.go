@@ -110,7 +110,7 @@ func (p *Plan) entry(name string) (int64, error) {
 			return e.Seq, nil
 		}
 	}
-	return 0, fmt.Errorf("%s has left the manifest meanwhile: a server is at work there; try again", name)
+	return 0, fmt.Errorf("%s was removed from the manifest during the restore: a server is using the directory; try again", name)
 }
 
 // proof reads the last increment as a server will.
@@ -126,7 +126,7 @@ func (p *Plan) proof(to vfs.FS, dir string) error {
 	defer f.Close()
 	res, err := aof.Verify(f, name, 0, nil)
 	if err == nil && !res.Whole() {
-		err = fmt.Errorf("%s: cut in the wrong place", name)
+		err = fmt.Errorf("%s: truncated at the wrong offset", name)
 		if res.Damage != nil {
 			err = res.Damage
 		}
@@ -175,7 +175,7 @@ func vacant(files vfs.FS, dir string) error {
 		return nil
 	}
 	if err == nil && len(list) > 0 {
-		err = fmt.Errorf("%s: %w: a data directory is built where nothing is", dir, ErrOccupied)
+		err = fmt.Errorf("%s: %w: restore into a new or empty directory", dir, ErrOccupied)
 	}
 	return err
 }

@@ -50,7 +50,7 @@ var stopTexts = [...]string{
 	stopKilled: "Script killed by user with SCRIPT KILL...",
 	stopMemory: "not enough memory",
 	stopSteps:  "FUNCTION LOAD timeout",
-	stopTime:   "Script exceeded its limit of time",
+	stopTime:   "Script exceeded its time limit",
 }
 
 // quota is the interpreter's lua.Limits. Only killed may be touched by other goroutines.

@@ -147,7 +147,7 @@ func (p *replyReader) line() []byte {
 			return l
 		}
 	}
-	p.L.Errorf("malformed reply of a command")
+	p.L.Errorf("malformed command reply")
 	return nil
 }
 
@@ -172,7 +172,7 @@ func (p *replyReader) bulk() (text []byte, ok bool) {
 		return nil, false
 	}
 	if n+2 > len(p.in) {
-		p.L.Errorf("malformed reply of a command")
+		p.L.Errorf("malformed command reply")
 	}
 	p.s.quota.Room(p.L, n)
 	text = p.in[:n]
@@ -189,7 +189,7 @@ func (p *replyReader) field(name string, v lua.Value) lua.Value {
 
 func (p *replyReader) value(depth int) lua.Value {
 	if len(p.in) == 0 || depth > maxReplyDepth {
-		p.L.Errorf("malformed reply of a command")
+		p.L.Errorf("malformed command reply")
 	}
 	if p.n++; p.n%256 == 0 {
 		p.s.quota.worked(p.L, 256)
@@ -251,7 +251,7 @@ func (p *replyReader) value(depth int) lua.Value {
 		}
 		return p.field("set", t.Value())
 	}
-	p.L.Errorf("malformed reply of a command")
+	p.L.Errorf("malformed command reply")
 	return lua.Nil
 }
 
