@@ -96,7 +96,7 @@ func TestDatagrams(t *testing.T) {
 
 func TestDatagramsAreRefused(t *testing.T) {
 	r := start(t, Options{})
-	if err := r.srv.ListenPacket("udp4", "127.0.0.1:0"); err == nil || !strings.Contains(err.Error(), "answers no datagrams") {
+	if err := r.srv.ListenPacket("udp4", "127.0.0.1:0"); err == nil || !strings.Contains(err.Error(), "does not support UDP") {
 		t.Errorf("%v", err)
 	}
 	srv, err := NewServer(nil, &echoPackets{}, Options{})
@@ -106,7 +106,7 @@ func TestDatagramsAreRefused(t *testing.T) {
 	if err := srv.ListenPacket("udp4", "127.0.0.1:0"); err != nil {
 		t.Fatal(err)
 	}
-	if err := srv.ListenPacket("udp4", srv.Addresses()[0].String()); err == nil || !strings.Contains(err.Error(), "another process listens there") {
+	if err := srv.ListenPacket("udp4", srv.Addresses()[0].String()); err == nil || !strings.Contains(err.Error(), "another process is listening there") {
 		t.Errorf("%v", err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())

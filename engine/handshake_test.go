@@ -264,7 +264,7 @@ func TestR31PlaintextOnTLSPort(t *testing.T) {
 			}
 		}
 		r.eventually("all are gone", func() bool { return r.srv.Count() == 0 && r.srv.Stats().HandshakesBad == 4 })
-		r.logged("the client does not speak TLS")
+		r.logged("the client is not using TLS")
 	})
 }
 
@@ -428,7 +428,7 @@ func TestR31StalledHandshake(t *testing.T) {
 			}
 		}
 		r.eventually("all are gone", func() bool { return r.srv.Count() == 0 })
-		r.logged("took too long")
+		r.logged("the client timed out")
 	})
 }
 

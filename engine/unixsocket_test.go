@@ -42,7 +42,7 @@ func TestR33UnixSocket(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer other.Shutdown(context.Background())
-		if err := other.Listen("unix", path, 0o600); err == nil || !strings.Contains(err.Error(), "a server answers") {
+		if err := other.Listen("unix", path, 0o600); err == nil || !strings.Contains(err.Error(), "a server is listening") {
 			t.Error("a socket in use was taken:", err)
 		}
 		c.expect("echo still here", "still here")

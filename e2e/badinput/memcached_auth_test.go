@@ -62,7 +62,7 @@ func TestM9TextAuth(t *testing.T) {
 	if err := os.WriteFile(path, []byte("garbage\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	in.Ask("refresh_auth\r\n", "SERVER_ERROR the file of users cannot be read\r\n")
+	in.Ask("refresh_auth\r\n", "SERVER_ERROR cannot read the user file\r\n")
 	s.Dial(t).Ask(token("other word"), "STORED\r\n")
 	s.Alive(t)
 	for _, secret := range []string{"pass\n", "nope", "other word", "garbage"} {

@@ -69,7 +69,7 @@ func TestConfigOfTheCluster(t *testing.T) {
 	c.Ask("config get cluster\r\n", fmt.Sprintf("CONFIG cluster 0 %d\r\n%s\r\nEND\r\n", len(data), data))
 	c.Ask("config get cluster\n", fmt.Sprintf("CONFIG cluster 0 %d\r\n%s\r\nEND\r\n", len(data), data))
 	c.Ask("get AmazonElastiCache:cluster\r\n", fmt.Sprintf("VALUE AmazonElastiCache:cluster 0 %d\r\n%s\r\nEND\r\n", len(data), data))
-	c.Ask("config set cluster 0 11\r\n12\nc||11211\r\n", "CLIENT_ERROR the version must be above that of the list there is\r\n")
+	c.Ask("config set cluster 0 11\r\n12\nc||11211\r\n", "CLIENT_ERROR the version must be higher than that of the current node list\r\n")
 	c.Ask("config set cluster 0 11\r\n13\nc||11211\r\nconfig get cluster\r\n", "STORED\r\nCONFIG cluster 0 12\r\n13\nc||11211\n\r\nEND\r\n")
 	c.Ask("config delete cluster\r\nconfig get cluster\r\n", "DELETED\r\nERROR\r\n")
 }

@@ -225,10 +225,10 @@ func TestTLSAlone(t *testing.T) {
 
 func TestStartWithoutCertificateSaysWhy(t *testing.T) {
 	for reason, args := range map[string][]string{
-		"no certificate file is given": nil,
-		"/nowhere.crt: no such file":   {"--tls-cert-file=/nowhere.crt", "--tls-key-file=/nowhere.key"},
-		"is no protocol version":       {"--tls-protocols=SSLv3"},
-		"no such file or directory":    {"--tls-cert-file=/nowhere.crt"},
+		"no certificate file is set": nil,
+		"/nowhere.crt: no such file": {"--tls-cert-file=/nowhere.crt", "--tls-key-file=/nowhere.key"},
+		"is no protocol version":     {"--tls-protocols=SSLv3"},
+		"no such file or directory":  {"--tls-cert-file=/nowhere.crt"},
 	} {
 		ctx, cancel := context.WithTimeout(context.Background(), harness.Patience)
 		cmd := exec.CommandContext(ctx, harness.Bin(t), append([]string{"--port=0", "--tls-port=" + strconv.Itoa(harness.FreePort(t))}, args...)...)

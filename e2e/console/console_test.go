@@ -73,7 +73,7 @@ func testRedis(b *browser) {
 	}
 
 	b.open(strings.TrimSuffix(at, "console/")) // leads to the console
-	b.sees("Overview", "Memory", "Hit rate", "Removed", "Latency", "primary")
+	b.sees("Overview", "Memory", "Hit rate", "Evictions and expirations", "Latency", "primary")
 	b.press("main form button")
 	b.sees("BGSAVE", "Background saving started")
 	b.open(at + "?span=day")
@@ -104,34 +104,34 @@ func testRedis(b *browser) {
 		b.Errorf("expiry of the key: %d %v", ttl, err)
 	}
 	b.press("[value=remove]")
-	b.sees("The key is removed", "There is no such key")
+	b.sees("Key deleted", "There is no such key")
 	if len(b.asked) != 1 || c.Do("exists", "bin:\x00\xff\"'").Str != "0" {
 		b.Errorf("asked %q; the key is there: %v", b.asked, c.Do("exists", "bin:\x00\xff\"'"))
 	}
 
 	b.open(at + "top")
-	b.sees("Memory by prefix", "Largest keys", "Most used keys", "Memory by type", "user:1:name", evil)
+	b.sees("Memory by prefix", "Largest keys", "Hot keys", "Memory by type", "user:1:name", evil)
 
 	c.Do("rpush", "queue", "first", "second") // anew: the console's own requests, more of them the longer it takes, push others out of the log
 	b.open(at + "slow")
 	b.sees("rpush queue first second", "the-test")
 	c.Do("config", "set", "slowlog-log-slower-than", "-1")
 	b.press("main form button")
-	b.sees("The log is empty", "No command has been slow")
+	b.sees("The log is empty", "No slow commands logged")
 	c.Do("config", "set", "commandlog-reply-larger-than", "2000")
 	c.Do("set", "large", strings.Repeat("x", 3000))
 	c.Do("get", "large")
 	b.press("main a[href*='large-reply']")
 	b.sees("2.94 KB", "get large")
 	b.press("main form button")
-	b.sees("The log is empty", "No reply has been large")
+	b.sees("The log is empty", "No large replies logged")
 
 	b.open(at + "settings?find=policy")
 	b.sees("maxmemory-policy", "noeviction")
 	b.press("td a[href*='maxmemory-policy']")
 	b.fill("[name=value]", "allkeys-lru")
 	b.press("main form button")
-	b.sees("The setting is in force")
+	b.sees("Setting applied")
 	if got := c.Do("config", "get", "maxmemory-policy").Strings(); len(got) != 2 || got[1] != "allkeys-lru" {
 		b.Errorf("the setting is %q", got)
 	}
@@ -158,7 +158,7 @@ func testRedis(b *browser) {
 	b.sees("the-test", "127.0.0.1:")
 	b.eval("for (const r of document.querySelectorAll('tbody tr')) if (!r.innerText.includes('the-test')) r.remove()") // the page's own connections
 	b.press("tbody button")
-	b.sees("The connection is closed")
+	b.sees("Connection closed")
 	c.ExpectClosed()
 	b.clean()
 }
@@ -169,7 +169,7 @@ func testMemcached(b *browser) {
 	c.Ask("set user:1 7 0 "+strconv.Itoa(len(evil))+"\r\n"+evil+"\r\n", "STORED\r\n")
 	c.Ask("set other 0 9999 2\r\nhi\r\n", "STORED\r\n")
 	b.open(at)
-	b.sees("Removed", "Hit rate", "Memory")
+	b.sees("Evictions and expirations", "Hit rate", "Memory")
 	b.open(at + "keys?prefix=user")
 	b.sees("user:1")
 	b.press("tbody a")
@@ -178,7 +178,7 @@ func testMemcached(b *browser) {
 	b.press("[value=expire]")
 	b.sees("expires in 1 h 6 min")
 	b.press("[value=remove]")
-	b.sees("The key is removed")
+	b.sees("Key deleted")
 	c.Ask("get user:1\r\n", "END\r\n")
 	b.open(at + "top")
 	b.sees("Memory by prefix", "Largest keys", "other")
@@ -192,7 +192,7 @@ func testMemcached(b *browser) {
 	b.sees("STORED", "VALUE a 0 5", "hello")
 	b.fill("#line", "set a 0 0 50\nhello")
 	b.press("main form button")
-	b.sees("not complete")
+	b.sees("the command is incomplete")
 	b.clean()
 }
 
@@ -209,7 +209,7 @@ func testLogin(b *browser) {
 	b.fill("[name=name]", "reader")
 	b.fill("[name=password]", "wrong")
 	b.press("main form button")
-	b.sees("does not know this name with this password")
+	b.sees("Wrong user name or password")
 	b.fill("[name=password]", "word")
 	b.press("main form button")
 	b.sees("Overview", "reader")

@@ -34,7 +34,7 @@ func TestFailedLoginsAreSlowedAndLogged(t *testing.T) {
 	s, at := open(t, harness.Redis, "--requirepass=right")
 	start := time.Now()
 	for range 8 {
-		if text := pageText(t, at+"login", url.Values{"password": {"guess"}}); !strings.Contains(text, "does not know this name") {
+		if text := pageText(t, at+"login", url.Values{"password": {"guess"}}); !strings.Contains(text, "Wrong user name or password") {
 			t.Fatal(text)
 		}
 	}

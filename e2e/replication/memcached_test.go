@@ -130,7 +130,7 @@ func TestMemcachedReplica(t *testing.T) {
 		play(t, c, dice, 500)
 		sameItems(t, primary, replica)
 	}
-	if n := strings.Count(primary.Output(), "a replica gets all items"); n != 1 {
+	if n := strings.Count(primary.Output(), "starting a full sync of a replica"); n != 1 {
 		t.Errorf("it got all items %d times\n%s", n, primary.Output())
 	}
 	c.Ask("set last 5 0 3\r\nnew\r\n", "STORED\r\n")
@@ -145,7 +145,7 @@ func TestMemcachedReplica(t *testing.T) {
 	d.Ask("cas last 5 0 5 "+version+"\r\nnewer\r\n", "STORED\r\n")
 	harness.Eventually(t, harness.Patience, "changes make it a server of its own", func() (bool, string) { // those count that come when it has noticed
 		d.Ask("set more 0 0 1\r\nx\r\n", "STORED\r\n")
-		return strings.Contains(replica.Output(), "a replica no more"), replica.Output()
+		return strings.Contains(replica.Output(), "clients are writing to this server: replication stopped"), replica.Output()
 	})
 	primary = startMemcached(t, port) // and takes nothing away
 	primary.Dial(t).Ask("set last 0 0 1\r\nx\r\n", "STORED\r\n")
@@ -164,7 +164,7 @@ func TestMemcachedPrimaryBeginsAnew(t *testing.T) {
 	primary.Signal(t, syscall.SIGTERM)
 	primary.Wait(t, harness.Patience)
 	primary = startMemcached(t, port)
-	replica.AwaitOutput(t, "begun anew", harness.Patience)
+	replica.AwaitOutput(t, "the primary restarted empty", harness.Patience)
 	replica.Dial(t).Ask("get k\r\n", "VALUE k 0 1\r\nx\r\nEND\r\n")
 	primary.Dial(t).Ask("set other 0 0 1\r\ny\r\n", "STORED\r\n")
 	sameItems(t, primary, replica)

@@ -48,7 +48,7 @@ func TestOldDataIsKept(t *testing.T) {
 			n.set(t, fmt.Sprint("replicaof 127.0.0.1 ", primary.port))
 			n.start(t)
 			harness.InStep(t, primary.Server, n.Server)
-			n.AwaitOutput(t, "This server had data of its own before it became a replica", harness.Patience)
+			n.AwaitOutput(t, "This server had data before it became a replica", harness.Patience)
 			for range 2 { // a replica that comes back has nothing of its own
 				n.end(t, syscall.SIGTERM)
 				n.start(t)
@@ -91,7 +91,7 @@ func TestAnEmptyPrimaryWipesNobody(t *testing.T) {
 	before := replica.digest()
 	primary.kill(t)
 	primary.start(t)
-	replica.AwaitOutput(t, "it has no data, and another history than this server's", harness.Patience)
+	replica.AwaitOutput(t, "the primary is empty and has a different replication history", harness.Patience)
 	if got := replica.digest(); got != before {
 		t.Errorf("the replica's data is %s, it was %s", got, before)
 	}

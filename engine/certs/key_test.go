@@ -32,7 +32,7 @@ func TestEncryptedKeys(t *testing.T) {
 		if _, _, err := f.Load(); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
-		for password, reason := range map[string]string{"": "no password is given", "wrong": "does not open the key"} {
+		for password, reason := range map[string]string{"": "no password is set", "wrong": "does not decrypt the key"} {
 			f.KeyPass = password
 			if _, _, err := f.Load(); err == nil || !strings.Contains(err.Error(), f.Key+": ") || !strings.Contains(err.Error(), reason) {
 				t.Errorf("%s with %q: %v", name, password, err)

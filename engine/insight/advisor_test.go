@@ -74,7 +74,7 @@ func TestAdviceBeginsAnew(t *testing.T) {
 	for i := range 2000 {
 		r.put(0, fmt.Sprint(i), 50)
 	}
-	if lines := r.in.Advise(); len(lines) != 2 || !strings.HasPrefix(lines[1].Figures, "too few look-ups") {
+	if lines := r.in.Advise(); len(lines) != 2 || !strings.HasPrefix(lines[1].Figures, "not enough lookups") {
 		t.Errorf("%d lines: %v", len(lines), lines)
 	}
 	for i := range 3000 {

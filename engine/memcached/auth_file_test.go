@@ -42,7 +42,7 @@ func TestAuthFile(t *testing.T) {
 func TestMalformedFiles(t *testing.T) {
 	for file, want := range map[string]string{
 		"ab\n": "line 1: malformed", "a:b\n:c\n": "line 2: malformed", "a:\n": "line 1: malformed", ":\n": "line 1: malformed", " \n": "line 1: malformed",
-		"a:b\x00c\n": "line 1: has a zero byte", "a:" + strings.Repeat("x", 254): "line 1: longer than 255", "a:b\n\n\nx": "line 4: malformed",
+		"a:b\x00c\n": "line 1: contains a NUL byte", "a:" + strings.Repeat("x", 254): "line 1: longer than 255", "a:b\n\n\nx": "line 4: malformed",
 	} {
 		for _, parse := range []func([]byte) (*users, error){parseAuthFile, parsePasswordFile} {
 			if _, err := parse([]byte(file)); err == nil || !strings.HasPrefix(err.Error(), want) {

@@ -79,7 +79,7 @@ func TestReload(t *testing.T) {
 	tries("new two", "STORED")
 	tries("old one", replyAuthFailure)
 	write("garbage\n")
-	if got := in.send("refresh_auth\r\nget k\r\n"); got != "SERVER_ERROR the file of users cannot be read\r\nEND\r\n" {
+	if got := in.send("refresh_auth\r\nget k\r\n"); got != "SERVER_ERROR cannot read the user file\r\nEND\r\n" {
 		t.Errorf("%q", got)
 	}
 	tries("new two", "STORED")

@@ -125,7 +125,7 @@ func TestRefreshCerts(t *testing.T) {
 		t.Errorf("%q, read %d times", got, shown.reloads)
 	}
 	shown.trouble = errors.New("/secret/place: no such file")
-	if got := c.send("refresh_certs\r\n"); got != "SERVER_ERROR the certificates cannot be read\r\n" {
+	if got := c.send("refresh_certs\r\n"); got != "SERVER_ERROR cannot reload the certificates\r\n" {
 		t.Errorf("%q", got)
 	}
 	if age, err := strconv.Atoi(c.stats("")["time_since_server_cert_refresh"]); err != nil || age < 3599 {

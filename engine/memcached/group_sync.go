@@ -26,7 +26,7 @@ type durability struct {
 }
 
 var (
-	errNoHeirs = errors.New("failover candidates exist only in a group")
+	errNoHeirs = errors.New("sync needs a group, whose replicas can take over")
 	errNoWait  = errors.New("UDP replies cannot wait for replicas: leave udp-port at 0")
 )
 

@@ -116,7 +116,7 @@ func (n *node) logged() string {
 	return n.log.String()
 }
 
-func (n *node) fullSyncs() int { return strings.Count(n.logged(), "a replica gets all items") }
+func (n *node) fullSyncs() int { return strings.Count(n.logged(), "starting a full sync of a replica") }
 
 func (n *node) lead() {
 	n.e.group.Lease(time.Now().Add(time.Hour))

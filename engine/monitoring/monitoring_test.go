@@ -52,8 +52,8 @@ func TestHealth(t *testing.T) {
 		text       string
 	}{
 		{serving(), local, "/healthz", 200, "ok\n"}, {serving(), local, "/readyz", 200, "ok\n"}, {serving(), "[::1]:5000", "/readyz", 200, "ok\n"},
-		{stuck, local, "/healthz", 503, "the server takes up no work\n"}, {loading, local, "/healthz", 200, "ok\n"}, {loading, local, "/readyz", 503, "loading the data\n"},
-		{serving(), local, "/nosuch", 404, "here are /metrics, /healthz and /readyz\n"},
+		{stuck, local, "/healthz", 503, "the server is not processing requests\n"}, {loading, local, "/healthz", 200, "ok\n"}, {loading, local, "/readyz", 503, "loading the data\n"},
+		{serving(), local, "/nosuch", 404, "available endpoints: /metrics, /healthz and /readyz\n"},
 	} {
 		if status, text := ask(t, test.of, test.peer, test.path); status != test.status || text != test.text {
 			t.Errorf("%s: %d %q, want %d %q", test.path, status, text, test.status, test.text)

@@ -461,14 +461,14 @@ func TestDamagedLogs(t *testing.T) {
 		{"R22 a torn end", func(t *testing.T, dir string) { cutBehind(t, only(t, dir, "*.incr.aof"), "value", 3) }, "", ":2\r\n", nil},
 		{"R22 a torn end, refused", func(t *testing.T, dir string) { cutBehind(t, only(t, dir, "*.incr.aof"), "value", 3) }, "Unexpected end of file", "", []string{"aof-load-truncated", "no"}},
 		{"R22 a file is missing", func(t *testing.T, dir string) { os.Remove(only(t, dir, "*.incr.aof")) }, "does not exist", "", nil},
-		{"R22 the manifest is missing", func(t *testing.T, dir string) { os.Remove(only(t, dir, "*.manifest")) }, "no manifest", "", nil},
+		{"R22 the manifest is missing", func(t *testing.T, dir string) { os.Remove(only(t, dir, "*.manifest")) }, "their manifest is missing", "", nil},
 		{"R22 the manifest is empty", func(t *testing.T, dir string) { os.WriteFile(only(t, dir, "*.manifest"), nil, 0o600) }, "empty AOF manifest", "", nil},
 		{"R22 a command that is none", func(t *testing.T, dir string) {
 			add(t, only(t, dir, "*.incr.aof"), request("SELECT", "0")+request("POST", "x"))
 		}, "unknown command", "", nil},
 		{"R22 a command that is not for a log", func(t *testing.T, dir string) {
 			add(t, only(t, dir, "*.incr.aof"), request("SELECT", "0")+request("SHUTDOWN"))
-		}, "no command for a log", "", nil},
+		}, "not valid in a log", "", nil},
 		{"R22 too few words", func(t *testing.T, dir string) {
 			add(t, only(t, dir, "*.incr.aof"), request("SELECT", "0")+request("SET", "x"))
 		}, "wrong number of arguments", "", nil},

@@ -22,7 +22,7 @@ func TestCachesrvTop(t *testing.T) {
 	}
 	all := c.do("cachesrv", "top")
 	for _, want := range []string{
-		"# prefixes: all 101 keys, looked at 0s ago\r\n", "keys=50 ", "db=0 prefix=user:*:cart\r\n", "db=0 prefix=tags:*\r\n", "db=2 prefix=*\r\n",
+		"# prefixes: all 101 keys, scanned 0s ago\r\n", "keys=50 ", "db=0 prefix=user:*:cart\r\n", "db=0 prefix=tags:*\r\n", "db=2 prefix=*\r\n",
 		"# bigkeys: ", "type=string db=2 key=big\r\nkey\r\n", "# hotkeys: ", " db=2 key=big\r\nkey\r\n", "# types: ", " type=set\r\n", " type=string\r\n",
 	} {
 		if !strings.Contains(all, want) {

@@ -58,11 +58,11 @@ func TestLatencyStoreEvents(t *testing.T) {
 			t.Errorf("%q", got)
 		}
 	}
-	if got := c.do("latency", "doctor"); !strings.Contains(got, "expire-cycle: 1 spikes kept, on average 300000 ms") || !strings.Contains(got, "maxmemory") {
+	if got := c.do("latency", "doctor"); !strings.Contains(got, "expire-cycle: 1 spikes recorded, average 300000 ms") || !strings.Contains(got, "maxmemory") {
 		t.Errorf("%s", got)
 	}
 	c.want(":2\r\n", "latency", "reset")
-	if got := c.do("latency", "doctor"); !strings.Contains(got, "Nothing took longer") {
+	if got := c.do("latency", "doctor"); !strings.Contains(got, "No event exceeded") {
 		t.Errorf("%s", got)
 	}
 }

@@ -141,8 +141,8 @@ func TestR9SameKeyManyTimes(t *testing.T) {
 	c.want("+OK\r\n", "SET", "k", long)
 	c.want(":1\r\n", "HSET", "h", "f", long)
 	again := strings.Fields(strings.Repeat("k ", 17))
-	c.want("-ERR the reply would be too long; ask for less at once\r\n", append([]string{"MGET"}, again...)...)
-	c.want("-ERR the reply would be too long; ask for less at once\r\n", append([]string{"HMGET", "h"}, strings.Fields(strings.Repeat("f ", 17))...)...)
+	c.want("-ERR the reply would be too long; request fewer elements\r\n", append([]string{"MGET"}, again...)...)
+	c.want("-ERR the reply would be too long; request fewer elements\r\n", append([]string{"HMGET", "h"}, strings.Fields(strings.Repeat("f ", 17))...)...)
 	c.want("$1\r\nx\r\n", "ECHO", "x")
 }
 

@@ -70,7 +70,7 @@ func TestBadUsersEndTheStart(t *testing.T) {
 		"user alice on <hunter2\n":                                "redis.conf:1: user: Error in user declaration '<***': The password you are trying to remove from the user does not exist",
 		"user alice on\n\nuser alice off\n":                       "redis.conf:3: user: Error in user declaration Duplicate user found. A user can only be defined once in config files",
 		"user alice on (+get\n":                                   "redis.conf:1: user: Error in user declaration Unmatched parenthesis in acl selector starting at '(+get'.",
-		"aclfile DIR/users.acl\nuser alice on\n":                  "redis.conf:2: user: users are declared here and in the file that aclfile names",
+		"aclfile DIR/users.acl\nuser alice on\n":                  "redis.conf:2: user: users are declared both here and in aclfile",
 		"aclfile DIR/users.acl\n":                                 "users.acl': No such file or directory",
 		"aclfile DIR/redis.conf\n":                                "redis.conf:1: line should start with user keyword followed by the username.",
 		"rename-command nosuch x\n":                               "redis.conf:1: rename-command: No such command in rename-command",

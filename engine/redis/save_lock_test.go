@@ -112,7 +112,7 @@ func TestWarnsOfADirectoryThatCannotBeWritten(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if n := strings.Count(log.String(), "Snapshots cannot be saved here"); n != 1 {
+	if n := strings.Count(log.String(), "Cannot save snapshots in this directory"); n != 1 {
 		t.Errorf("told %d times:\n%s", n, &log)
 	}
 }

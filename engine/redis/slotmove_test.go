@@ -524,7 +524,7 @@ func TestVacateWaits(t *testing.T) {
 	if !m.removes(at) {
 		t.Fatal("nothing is removed")
 	}
-	r.e.data.Start("removing keys of other nodes", m.remove)
+	r.e.data.Start("removing keys in unowned slots", m.remove)
 	if err := m.vacate(at); err != nil || r.store.InSlot(at) > 0 {
 		t.Fatalf("%d keys are left, %v", r.store.InSlot(at), err)
 	}

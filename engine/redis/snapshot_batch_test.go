@@ -77,7 +77,7 @@ func TestACollectionTwiceIsDamage(t *testing.T) {
 		w.End()
 		file := append(w.Out, make([]byte, 8)...)
 		r := newRig(t, core.Options{})
-		if err := r.e.loadSnapshot(bytes.NewReader(file), 0); err == nil || !strings.Contains(err.Error(), `key "k": a key that is there already`) {
+		if err := r.e.loadSnapshot(bytes.NewReader(file), 0); err == nil || !strings.Contains(err.Error(), `key "k": duplicate key`) {
 			t.Errorf("%d between: %v", between, err)
 		}
 	}

@@ -73,103 +73,103 @@ func refusals() []refusal {
 	}
 	good := StreamHead{Last: ID{1000, 5}, Added: 1}
 	list := []refusal{
-		{"nothing", []byte{0}, "too early"},
-		{"no text", []byte{0, 0xC4}, "no known form"},
-		{"no length", []byte{2, 0xC0}, "no length"},
-		{"bad length", []byte{2, 0x82}, "no length"},
+		{"nothing", []byte{0}, "unexpected end of data"},
+		{"no text", []byte{0, 0xC4}, "unknown string encoding"},
+		{"no length", []byte{2, 0xC0}, "invalid length encoding"},
+		{"bad length", []byte{2, 0x82}, "invalid length encoding"},
 		{"module", value(KindModule2, func(w *Writer) { w.Length(0xF4E5_A5D1_0000_0400); w.Length(0) }), "module type"},
 		{"early module", []byte{6, 0, 0}, "module"},
-		{"unknown", []byte{8, 0}, "no such kind"},
-		{"newer", []byte{28, 0}, "no such kind"},
+		{"unknown", []byte{8, 0}, "unknown value type"},
+		{"newer", []byte{28, 0}, "unknown value type"},
 
-		{"lzf of another length", value(KindString, func(w *Writer) { w.LZF([]byte{0, 'a', 0x20, 0}, 5) }), "unpack"},
-		{"lzf before its start", value(KindString, func(w *Writer) { w.LZF([]byte{0, 'a', 0x20, 9}, 4) }), "unpack"},
-		{"lzf of nothing", value(KindString, func(w *Writer) { w.LZF(nil, 0) }), "unpack"},
-		{"lzf bomb", value(KindString, func(w *Writer) { w.LZF([]byte{0, 'a', 0x20, 0}, math.MaxInt64) }), "unpack"},
-		{"lzf bomb beyond 64 bits", value(KindString, func(w *Writer) { w.LZF([]byte{0, 'a', 0x20, 0}, 1<<32+4) }), "unpack"},
+		{"lzf of another length", value(KindString, func(w *Writer) { w.LZF([]byte{0, 'a', 0x20, 0}, 5) }), "invalid LZF"},
+		{"lzf before its start", value(KindString, func(w *Writer) { w.LZF([]byte{0, 'a', 0x20, 9}, 4) }), "invalid LZF"},
+		{"lzf of nothing", value(KindString, func(w *Writer) { w.LZF(nil, 0) }), "invalid LZF"},
+		{"lzf bomb", value(KindString, func(w *Writer) { w.LZF([]byte{0, 'a', 0x20, 0}, math.MaxInt64) }), "invalid LZF"},
+		{"lzf bomb beyond 64 bits", value(KindString, func(w *Writer) { w.LZF([]byte{0, 'a', 0x20, 0}, 1<<32+4) }), "invalid LZF"},
 
-		{"empty list", all(KindList, 0), "without elements"},
-		{"empty set", all(KindSet, 0), "without elements"},
-		{"empty zset", all(KindZset2, 0), "without elements"},
-		{"empty hash", all(KindHash, 0), "without elements"},
-		{"empty hash with ttl", value(KindHashTTL, func(w *Writer) { w.HashTTL(1, 0) }), "without elements"},
-		{"empty quicklist", value(KindQuicklist2, func(w *Writer) { w.Length(1); w.PackedNode(packOf()) }), "without elements"},
-		{"empty quicklist of ziplists", value(KindQuicklist, func(w *Writer) { w.Length(1); w.Text(zipOf()) }), "without elements"},
-		{"empty long node", value(KindQuicklist2, func(w *Writer) { w.Length(1); w.LongNode(nil) }), "without bytes"},
-		{"empty ziplist", one(KindListZiplist, zipOf()), "without elements"},
-		{"empty intset", one(KindIntset, intsetOf()), "none"},
-		{"empty listpack", one(KindSetListpack, packOf()), "without elements"},
-		{"empty zipmap", one(KindZipmap, mapOf()), "without elements"},
+		{"empty list", all(KindList, 0), "empty collection"},
+		{"empty set", all(KindSet, 0), "empty collection"},
+		{"empty zset", all(KindZset2, 0), "empty collection"},
+		{"empty hash", all(KindHash, 0), "empty collection"},
+		{"empty hash with ttl", value(KindHashTTL, func(w *Writer) { w.HashTTL(1, 0) }), "empty collection"},
+		{"empty quicklist", value(KindQuicklist2, func(w *Writer) { w.Length(1); w.PackedNode(packOf()) }), "empty collection"},
+		{"empty quicklist of ziplists", value(KindQuicklist, func(w *Writer) { w.Length(1); w.Text(zipOf()) }), "empty collection"},
+		{"empty long node", value(KindQuicklist2, func(w *Writer) { w.Length(1); w.LongNode(nil) }), "empty list node"},
+		{"empty ziplist", one(KindListZiplist, zipOf()), "empty collection"},
+		{"empty intset", one(KindIntset, intsetOf()), "invalid packed encoding"},
+		{"empty listpack", one(KindSetListpack, packOf()), "empty collection"},
+		{"empty zipmap", one(KindZipmap, mapOf()), "empty collection"},
 
-		{"member twice", all(KindSet, 2, "a", "a"), "twice"},
-		{"number twice", value(KindSet, func(w *Writer) { w.Length(2); w.Out = append(w.Out, 0xC0, 7, 1, '7') }), "twice"},
-		{"packed member twice", one(KindSetListpack, packOf("a", "b", "a")), "twice"},
-		{"packed number twice", one(KindSetListpack, replace(packOf("x7", "7"), "\x82x7", "\x817\x02\x01")), "none"},
-		{"field twice", all(KindHash, 2, "f", "1", "f", "2"), "twice"},
-		{"packed field twice", one(KindHashListpack, packOf("f", "1", "f", "2")), "twice"},
-		{"ziplist field twice", one(KindHashZiplist, zipOf("f", "1", "f", "2")), "twice"},
-		{"zipmap field twice", one(KindZipmap, mapOf("f", "1", "f", "2")), "twice"},
+		{"member twice", all(KindSet, 2, "a", "a"), "duplicate element"},
+		{"number twice", value(KindSet, func(w *Writer) { w.Length(2); w.Out = append(w.Out, 0xC0, 7, 1, '7') }), "duplicate element"},
+		{"packed member twice", one(KindSetListpack, packOf("a", "b", "a")), "duplicate element"},
+		{"packed number twice", one(KindSetListpack, replace(packOf("x7", "7"), "\x82x7", "\x817\x02\x01")), "invalid packed encoding"},
+		{"field twice", all(KindHash, 2, "f", "1", "f", "2"), "duplicate element"},
+		{"packed field twice", one(KindHashListpack, packOf("f", "1", "f", "2")), "duplicate element"},
+		{"ziplist field twice", one(KindHashZiplist, zipOf("f", "1", "f", "2")), "duplicate element"},
+		{"zipmap field twice", one(KindZipmap, mapOf("f", "1", "f", "2")), "duplicate element"},
 		{"scored twice", value(KindZset2, func(w *Writer) {
 			w.Length(2)
 			w.Text([]byte("a"))
 			w.Score(1)
 			w.Text([]byte("a"))
 			w.Score(2)
-		}), "twice"},
-		{"packed scored twice", one(KindZsetListpack, packOf("a", "1", "a", "2")), "twice"},
-		{"half a field", one(KindHashListpack, packOf("f", "1", "g")), "all that belongs"},
-		{"half a ziplist field", one(KindHashZiplist, zipOf("f", "1", "g")), "all that belongs"},
+		}), "duplicate element"},
+		{"packed scored twice", one(KindZsetListpack, packOf("a", "1", "a", "2")), "duplicate element"},
+		{"half a field", one(KindHashListpack, packOf("f", "1", "g")), "incomplete hash field"},
+		{"half a ziplist field", one(KindHashZiplist, zipOf("f", "1", "g")), "incomplete hash field"},
 		{"half a member", one(KindZsetListpack, packOf("a", "1", "b")), "without a score"},
 
-		{"nan", value(KindZset2, func(w *Writer) { w.Length(1); w.Text([]byte("a")); w.Score(math.NaN()) }), "no number"},
-		{"ascii nan", append(all(KindZset, 1, "a"), 253), "no number"},
-		{"ascii word", append(all(KindZset, 1, "a"), 3, 'n', 'a', 'n'), "no number"},
-		{"ascii nothing", append(all(KindZset, 1, "a"), 0), "no number"},
-		{"packed nan", one(KindZsetListpack, packOf("a", "nan")), "no number"},
-		{"packed hexadecimal", one(KindZsetListpack, packOf("a", "0x10")), "no number"},
-		{"packed overflow", one(KindZsetListpack, packOf("a", "1e999")), "no number"},
-		{"ziplist nan", one(KindZsetZiplist, zipOf("a", "-nan")), "no number"},
+		{"nan", value(KindZset2, func(w *Writer) { w.Length(1); w.Text([]byte("a")); w.Score(math.NaN()) }), "not a number"},
+		{"ascii nan", append(all(KindZset, 1, "a"), 253), "not a number"},
+		{"ascii word", append(all(KindZset, 1, "a"), 3, 'n', 'a', 'n'), "not a number"},
+		{"ascii nothing", append(all(KindZset, 1, "a"), 0), "not a number"},
+		{"packed nan", one(KindZsetListpack, packOf("a", "nan")), "not a number"},
+		{"packed hexadecimal", one(KindZsetListpack, packOf("a", "0x10")), "not a number"},
+		{"packed overflow", one(KindZsetListpack, packOf("a", "1e999")), "not a number"},
+		{"ziplist nan", one(KindZsetZiplist, zipOf("a", "-nan")), "not a number"},
 		{"packed scores in disorder", one(KindZsetListpack, packOf("a", "2", "b", "1")), "order"},
 		{"packed members in disorder", one(KindZsetListpack, packOf("b", "1", "a", "1")), "order"},
 
-		{"node of no form", value(KindQuicklist2, func(w *Writer) { w.Length(1); w.Length(3); w.Text(packOf("a")) }), "no known form"},
-		{"node that is none", value(KindQuicklist2, func(w *Writer) { w.Length(1); w.PackedNode([]byte("not a listpack")) }), "none"},
-		{"listpack as intset", one(KindIntset, packOf("a")), "none"},
-		{"intset in disorder", one(KindIntset, replace(intsetOf(1, 2, 3), "\x01\x00\x02\x00", "\x02\x00\x01\x00")), "none"},
-		{"listpack of negative length", one(KindHashListpack, replace(packOf("field", strings.Repeat("v", 5000)), "\xf0\x88\x13\x00\x00", "\xf0\xff\xff\xff\xff")), "none"},
+		{"node of no form", value(KindQuicklist2, func(w *Writer) { w.Length(1); w.Length(3); w.Text(packOf("a")) }), "unknown list node format"},
+		{"node that is none", value(KindQuicklist2, func(w *Writer) { w.Length(1); w.PackedNode([]byte("not a listpack")) }), "invalid packed encoding"},
+		{"listpack as intset", one(KindIntset, packOf("a")), "invalid packed encoding"},
+		{"intset in disorder", one(KindIntset, replace(intsetOf(1, 2, 3), "\x01\x00\x02\x00", "\x02\x00\x01\x00")), "invalid packed encoding"},
+		{"listpack of negative length", one(KindHashListpack, replace(packOf("field", strings.Repeat("v", 5000)), "\xf0\x88\x13\x00\x00", "\xf0\xff\xff\xff\xff")), "invalid packed encoding"},
 
 		{"ttls in disorder", one(KindHashPackEarly, packOf("a", "v", "5", "b", "v", "4")), "order"},
 		{"ttl behind never", one(KindHashPackEarly, packOf("a", "v", "0", "b", "v", "4")), "order"},
-		{"ttl of two elements", one(KindHashPackEarly, packOf("a", "v")), "all that belongs"},
-		{"ttl that is text", one(KindHashPackEarly, packOf("a", "v", "soon")), "no number"},
-		{"negative ttl", one(KindHashPackEarly, packOf("a", "v", "-1")), "end of time"},
-		{"ttl beyond", one(KindHashPackEarly, packOf("a", "v", "70368744177664")), "end of time"},
+		{"ttl of two elements", one(KindHashPackEarly, packOf("a", "v")), "incomplete hash field"},
+		{"ttl that is text", one(KindHashPackEarly, packOf("a", "v", "soon")), "not a number"},
+		{"negative ttl", one(KindHashPackEarly, packOf("a", "v", "-1")), "expiry time out of range"},
+		{"ttl beyond", one(KindHashPackEarly, packOf("a", "v", "70368744177664")), "expiry time out of range"},
 		{"ttl beyond by base", value(KindHashTTL, func(w *Writer) {
 			w.HashTTL(1<<46-1, 1)
 			w.Length(2)
 			w.Text(nil)
 			w.Text(nil)
-		}), "end of time"},
-		{"base beyond", value(KindHashTTL, func(w *Writer) { w.HashTTL(1<<49, 1); w.Length(0); w.Text(nil); w.Text(nil) }), "end of time"},
+		}), "expiry time out of range"},
+		{"base beyond", value(KindHashTTL, func(w *Writer) { w.HashTTL(1<<49, 1); w.Length(0); w.Text(nil); w.Text(nil) }), "expiry time out of range"},
 		{"ttl that overflows", value(KindHashTTL, func(w *Writer) {
 			w.HashTTL(10, 1)
 			w.Length(math.MaxUint64 - 5)
 			w.Text(nil)
 			w.Text(nil)
-		}), "end of time"},
+		}), "expiry time out of range"},
 
-		{"node id", stream(func(w *Writer) { w.Length(1); w.Text([]byte("short")); w.Text(packOf("a longer text")) }), "without an id"},
-		{"node without entries", node("0", "0", "1", "f", "0"), "count its entries"},
-		{"node of deleted entries", node("0", "1", "1", "f", "0", "3", "0", "0", "v", "4"), "count its entries"},
-		{"node miscounts", node("2", "0", "1", "f", "0", "2", "0", "0", "v", "4"), "miscounts"},
-		{"node without end of fields", node("1", "0", "1", "f", "7", "2", "0", "0", "v", "4"), "do not end"},
-		{"node with endless fields", node("1", "0", "9223372036854775807", "f", "0"), "do not end"},
-		{"node with negative fields", node("1", "0", "-1", "0", "2", "0", "0", "3"), "count its entries"},
+		{"node id", stream(func(w *Writer) { w.Length(1); w.Text([]byte("short")); w.Text(packOf("a longer text")) }), "without an ID"},
+		{"node without entries", node("0", "0", "1", "f", "0"), "without an entry count"},
+		{"node of deleted entries", node("0", "1", "1", "f", "0", "3", "0", "0", "v", "4"), "without an entry count"},
+		{"node miscounts", node("2", "0", "1", "f", "0", "2", "0", "0", "v", "4"), "wrong entry count"},
+		{"node without end of fields", node("1", "0", "1", "f", "7", "2", "0", "0", "v", "4"), "unterminated field list"},
+		{"node with endless fields", node("1", "0", "9223372036854775807", "f", "0"), "unterminated field list"},
+		{"node with negative fields", node("1", "0", "-1", "0", "2", "0", "0", "3"), "without an entry count"},
 		{"unknown flags", node("1", "0", "1", "f", "0", "6", "0", "0", "v", "4"), "flags"},
 		{"flags are text", node("1", "0", "1", "f", "0", "x", "0", "0", "v", "4"), "flags"},
-		{"entry count", node("1", "0", "1", "f", "0", "2", "0", "0", "v", "5"), "count its elements"},
-		{"entry of endless fields", node("1", "0", "1", "f", "0", "0", "0", "0", "4611686018427387904", "v", "4"), "count its fields"},
-		{"entry of negative fields", node("1", "0", "1", "f", "0", "0", "0", "0", "-1", "2"), "count its fields"},
+		{"entry count", node("1", "0", "1", "f", "0", "2", "0", "0", "v", "5"), "invalid element count"},
+		{"entry of endless fields", node("1", "0", "1", "f", "0", "0", "0", "0", "4611686018427387904", "v", "4"), "invalid field count"},
+		{"entry of negative fields", node("1", "0", "1", "f", "0", "0", "0", "0", "-1", "2"), "invalid field count"},
 		{"entry cut", node("1", "0", "1", "f", "0", "2", "0"), "flags"},
 		{"entries in disorder", node("2", "0", "1", "f", "0", "2", "5", "0", "v", "4", "2", "4", "0", "v", "4"), "order"},
 		{"entry before its node", node("1", "0", "1", "f", "0", "2", "0", "-1", "v", "4"), "order"},
@@ -191,32 +191,32 @@ func refusals() []refusal {
 			w.Consumer(Consumer{Name: []byte("c")})
 			w.Length(1)
 			w.ConsumerPending(ID{})
-		}), "delivered more often"},
+		}), "delivery count out of range"},
 		{"two nodes of one id", stream(func(w *Writer) {
 			w.Length(2)
 			for range 2 {
 				w.StreamNode(ID{1, 0}, packOf("1", "0", "1", "f", "0", "2", "0", "0", "v", "4"))
 			}
 		}), "order"},
-		{"stream length", head(2, StreamHead{Last: ID{1000, 5}, Added: 2}), "another length"},
-		{"stream length without nodes", stream(func(w *Writer) { w.Length(0); w.StreamHead(3, StreamHead{Last: ID{9, 9}, Added: 3}); w.Length(0) }), "another length"},
-		{"last id", head(1, StreamHead{Last: ID{1000, 4}, Added: 1}), "last id"},
-		{"added", head(1, StreamHead{Last: good.Last}), "fewer entries"},
-		{"deleted the future", head(1, StreamHead{Last: good.Last, MaxDeleted: ID{2000, 0}, Added: 1}), "never had"},
+		{"stream length", head(2, StreamHead{Last: ID{1000, 5}, Added: 2}), "length does not match"},
+		{"stream length without nodes", stream(func(w *Writer) { w.Length(0); w.StreamHead(3, StreamHead{Last: ID{9, 9}, Added: 3}); w.Length(0) }), "length does not match"},
+		{"last id", head(1, StreamHead{Last: ID{1000, 4}, Added: 1}), "last ID is lower"},
+		{"added", head(1, StreamHead{Last: good.Last}), "entries-added counter"},
+		{"deleted the future", head(1, StreamHead{Last: good.Last, MaxDeleted: ID{2000, 0}, Added: 1}), "max deleted ID"},
 
-		{"pending without consumer", group([]ID{{1, 1}}), "no consumer"},
-		{"pending with an idle consumer", group([]ID{{1, 1}}, nil), "no consumer"},
-		{"pending in nobody's list", group(nil, []ID{{1, 1}}), "not pending"},
+		{"pending without consumer", group([]ID{{1, 1}}), "without a consumer"},
+		{"pending with an idle consumer", group([]ID{{1, 1}}, nil), "without a consumer"},
+		{"pending in nobody's list", group(nil, []ID{{1, 1}}), "missing from its group"},
 		{"pending shared by two consumers", group([]ID{{1, 1}, {2, 2}}, []ID{{1, 1}}, []ID{{1, 1}, {2, 2}}), "two consumers"},
 		{"pending twice with one consumer", group([]ID{{1, 1}}, []ID{{1, 1}, {1, 1}}), "order"},
 		{"pending twice", group([]ID{{1, 1}, {1, 1}}, []ID{{1, 1}}), "order"},
-		{"two groups of one name", replace(streamOf(KindStream2), "\x02g2", "\x02g1"), "one name"},
-		{"two consumers of one name", replace(streamOf(KindStream2), "\x04idle", "\x03bob"), "one name"},
+		{"two groups of one name", replace(streamOf(KindStream2), "\x02g2", "\x02g1"), "duplicate consumer group name"},
+		{"two consumers of one name", replace(streamOf(KindStream2), "\x04idle", "\x03bob"), "duplicate consumer name"},
 	}
 	for _, k := range []Kind{KindList, KindSet, KindZset, KindHash, KindZset2, KindQuicklist, KindStream, KindQuicklist2, KindStream2, KindStream3,
 		KindHashTTLEarly} {
 		for _, n := range []uint64{100, 1 << 14, 1<<32 - 1, 1 << 32, 1<<63 - 1, 1 << 63, 1<<64 - 1} {
-			list = append(list, refusal{"announces", lengthBomb(k, n, 1, 'a', 1, 'b', 1, 'c'), "than there is"})
+			list = append(list, refusal{"announces", lengthBomb(k, n, 1, 'a', 1, 'b', 1, 'c'), "exceeds the remaining data"})
 		}
 	}
 	for k := range Kind(len(kinds)) {

@@ -254,33 +254,33 @@ func TestR21Refusals(t *testing.T) {
 		what string
 		at   int64
 	}{
-		{"nothing", nil, "no RDB file", 0},
-		{"another magic", append([]byte("RADIS0010"), 0xFF), "no RDB file", 0},
+		{"nothing", nil, "not an RDB file", 0},
+		{"another magic", append([]byte("RADIS0010"), 0xFF), "not an RDB file", 0},
 		{"version 0", file(0, nil), `version "0000"`, 5},
 		{"version 80", []byte("REDIS0080\xff"), `version "0080"`, 5},
 		{"version 79 of another", []byte("VALKEY079\xff"), `version "079"`, 6},
 		{"version 999", []byte("REDIS0999\xff"), `version "0999"`, 5},
 		{"version -1", []byte("REDIS-001\xff"), `version "-001"`, 5},
 		{"a wrong checksum", append(file(10, nil)[:10], 1, 2, 3, 4, 5, 6, 7, 8), "checksum", 10},
-		{"an unknown kind", file(10, one(77, 1, 'k', 1, 'v')), "no known kind", 12},
-		{"a kind of its own", file(10, one(8, 1, 'k', 1, 'v')), "no known kind", 12},
-		{"an early library", file(10, one(opEarlyLib, 1, 'k')), "given up", 10},
-		{"an expiry of nothing", file(10, one(opExpireMs, 1, 2, 3, 4, 5, 6, 7, 8, opDatabase, 0)), "before none", 19},
-		{"an expiry at the end", file(10, one(opExpireMs, 1, 2, 3, 4, 5, 6, 7, 8)), "before none", 19},
+		{"an unknown kind", file(10, one(77, 1, 'k', 1, 'v')), "unknown value type", 12},
+		{"a kind of its own", file(10, one(8, 1, 'k', 1, 'v')), "unknown value type", 12},
+		{"an early library", file(10, one(opEarlyLib, 1, 'k')), "obsolete format", 10},
+		{"an expiry of nothing", file(10, one(opExpireMs, 1, 2, 3, 4, 5, 6, 7, 8, opDatabase, 0)), "key metadata without a key", 19},
+		{"an expiry at the end", file(10, one(opExpireMs, 1, 2, 3, 4, 5, 6, 7, 8)), "key metadata without a key", 19},
 		{"a length bomb", file(10, one(byte(KindSet), 1, 'k', 0x81, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF)), "", -1},
-		{"a text bomb", file(10, one(byte(KindString), 1, 'k', 0x81, 0x7F, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF)), "ends too early", -1},
+		{"a text bomb", file(10, one(byte(KindString), 1, 'k', 0x81, 0x7F, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF)), "unexpected end of data", -1},
 		{"sizes of 2^64", file(10, one(opResize, 0x81, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0x81, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF)), "taken", 0},
 		{"database 2^40", file(10, one(opDatabase, 0x81, 0, 0, 1, 0, 0, 0, 0, 0)), "database", -1},
 		{"database 16", file(10, func(w *FileWriter) { w.Database(16) }), "database 16", -1},
-		{"slot 16384", file(12, one(opSlot, 0x80, 0, 0, 0x40, 0, 1, 1)), "no cluster", -1},
+		{"slot 16384", file(12, one(opSlot, 0x80, 0, 0, 0x40, 0, 1, 1)), "slot number out of range", -1},
 		{"a module's key", file(10, one(byte(KindModule2), 1, 'k', 0x81, 0x12, 0x34, 0x56, 0x78, 0x90, 0xAB, 0xCD, 0xEF, modEnd)), "module type EjRWeJCrz", -1},
-		{"an old module's key", file(10, one(byte(KindModule), 1, 'k', 1)), "given up", -1},
-		{"kind 40 of a newer version", file(13, func(w *FileWriter) { w.Aux("redis-ver", "8.9.9"); w.Out = append(w.Out, 40, 1, 'k', 1, 'v') }), "40, in version 13 of the file (redis-ver 8.9.9)", -1},
-		{"kind 24 of valkey", valkeyFile(one(24, 1, 'k', 1, 'v')), "no known kind: 24, in version 80", -1},
-		{"an import of valkey", valkeyFile(one(opMeta, 1, 'k', 1, 1, 1)), "slots that were being imported", -1},
-		{"a number that no file uses", file(10, one(byte(KindHashValkey), 1, 'k', 0)), "no known kind", -1},
-		{"a member twice", file(10, one(byte(KindSet), 1, 'k', 2, 1, 'a', 1, 'a')), "twice", -1},
-		{"no end", []byte("REDIS0010"), "ends too early", 9},
+		{"an old module's key", file(10, one(byte(KindModule), 1, 'k', 1)), "obsolete format", -1},
+		{"kind 40 of a newer version", file(13, func(w *FileWriter) { w.Aux("redis-ver", "8.9.9"); w.Out = append(w.Out, 40, 1, 'k', 1, 'v') }), "40 in RDB version 13 (redis-ver 8.9.9)", -1},
+		{"kind 24 of valkey", valkeyFile(one(24, 1, 'k', 1, 'v')), "unknown value type 24 in RDB version 80", -1},
+		{"an import of valkey", valkeyFile(one(opMeta, 1, 'k', 1, 1, 1)), "slot import state", -1},
+		{"a number that no file uses", file(10, one(byte(KindHashValkey), 1, 'k', 0)), "unknown value type", -1},
+		{"a member twice", file(10, one(byte(KindSet), 1, 'k', 2, 1, 'a', 1, 'a')), "duplicate element", -1},
+		{"no end", []byte("REDIS0010"), "unexpected end of data", 9},
 		{"good", file(10, func(w *FileWriter) { w.put("k", value(KindString, text)) }), "taken", 0},
 		{"without a checksum", append(file(10, nil)[:10], 0, 0, 0, 0, 0, 0, 0, 0), "taken", 0},
 		{"version 4 has none", file(4, nil)[:10], "taken", 0},
@@ -340,14 +340,14 @@ func TestFilesOfOthers(t *testing.T) {
 		keys string
 		odd  string
 	}{
-		{"an empty quicklist", file(9, raw("odd", append([]byte{byte(KindQuicklist), 1, 11}, zipOf()...)...)), "a z", "odd: a collection without elements, which is left out"},
-		{"an empty set", file(10, raw("odd", byte(KindSet), 0)), "a z", "odd: a collection without elements, which is left out"},
-		{"an empty hash of valkey", valkeyFile(raw("odd", 22, 0)), "a z", "odd: a collection without elements, which is left out"},
+		{"an empty quicklist", file(9, raw("odd", append([]byte{byte(KindQuicklist), 1, 11}, zipOf()...)...)), "a z", "odd: empty collection, which is skipped"},
+		{"an empty set", file(10, raw("odd", byte(KindSet), 0)), "a z", "odd: empty collection, which is skipped"},
+		{"an empty hash of valkey", valkeyFile(raw("odd", 22, 0)), "a z", "odd: empty collection, which is skipped"},
 		{"a stream", file(10, stream(2, last, good)), "a odd z", ""},
-		{"a stream with another length", file(10, stream(7, last, good)), "a odd z", "odd: a stream whose counters do not fit its entries, which is put right"},
-		{"a stream that never got so many", file(10, stream(2, StreamHead{Last: ID{1, 6}, Added: 1}, good)), "a odd z", "odd: a stream whose counters do not fit its entries, which is put right"},
-		{"a stream that ends before its end", file(10, stream(2, StreamHead{Last: ID{1, 5}, Added: 2}, good)), "a odd z", "odd: a stream whose counters do not fit its entries, which is put right"},
-		{"a node with another length", file(10, stream(2, last, packOf("200", "-1", "1", "f", "0", "2", "0", "0", "v", "4", "2", "0", "1", "v", "4"))), "a odd z", "odd: a stream node that miscounts its entries, which is put right"},
+		{"a stream with another length", file(10, stream(7, last, good)), "a odd z", "odd: stream whose counters do not match its entries, which is repaired"},
+		{"a stream that never got so many", file(10, stream(2, StreamHead{Last: ID{1, 6}, Added: 1}, good)), "a odd z", "odd: stream whose counters do not match its entries, which is repaired"},
+		{"a stream that ends before its end", file(10, stream(2, StreamHead{Last: ID{1, 5}, Added: 2}, good)), "a odd z", "odd: stream whose counters do not match its entries, which is repaired"},
+		{"a node with another length", file(10, stream(2, last, packOf("200", "-1", "1", "f", "0", "2", "0", "0", "v", "4", "2", "0", "1", "v", "4"))), "a odd z", "odd: stream node with a wrong entry count, which is repaired"},
 		{"a number of Redis Enterprise", file(12, around(func(w *FileWriter) { w.Out = append(w.Out, opEnterprise, 0x40, 0x43) })), "a z", ""},
 		{"what modules know of keys", file(13, around(func(w *FileWriter) {
 			w.Out = append(w.Out, opMeta, 1, 'k', 'm', 'e', 't', modNumber, 5, modText, 1, 'x', modEnd)
@@ -373,7 +373,7 @@ func TestDamageNamesTheKey(t *testing.T) {
 		w.put("bad", []byte{byte(KindSet), 2, 1, 'a', 1, 'a'})
 	})
 	_, err := read(t, bytes.NewReader(b), new(FileReader))
-	if err == nil || err.Error() != `offset 28: key "bad": the same element twice` && err.Error() != `offset 28, key "bad": the same element twice` {
+	if err == nil || err.Error() != `offset 28: key "bad": duplicate element` && err.Error() != `offset 28, key "bad": duplicate element` {
 		t.Error(err)
 	}
 }

@@ -112,7 +112,7 @@ func TestEveryOffset(t *testing.T) {
 func TestALogWithoutTimes(t *testing.T) {
 	dir := logOf(t, []string{"b " + base1, "i " + incr1}, map[string]string{base1: rec("#0", "SELECT 0", "SET a 0"), incr1: rec("SELECT 0", "SET a 1")})
 	a := open(t, dir)
-	if _, err := a.Plan(moment(t)(AtTime(strconv.Itoa(t0+5))), now); !errors.Is(err, ErrOutside) || !strings.Contains(err.Error(), "no times") {
+	if _, err := a.Plan(moment(t)(AtTime(strconv.Itoa(t0+5))), now); !errors.Is(err, ErrOutside) || !strings.Contains(err.Error(), "no timestamps") {
 		t.Errorf("%v", err)
 	}
 	p, err := a.Plan(moment(t)(AtTime("latest")), now)
