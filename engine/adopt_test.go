@@ -57,7 +57,7 @@ func TestAdoptWantsASocketThatListens(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer f.Close()
-		if err := r.srv.Adopt(f); err == nil || !strings.Contains(err.Error(), "handed over") {
+		if err := r.srv.Adopt(f); err == nil || !strings.Contains(err.Error(), "cannot listen on a passed socket") {
 			t.Error(err)
 		}
 	})

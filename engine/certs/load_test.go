@@ -86,8 +86,8 @@ func TestReasonsNameTheFile(t *testing.T) {
 		{func(f *Files) { f.CADir = empty }, empty, "no file in the directory contains a certificate"},
 		{func(f *Files) { f.CA, f.Clients = "", Certificate }, "", "no CA certificate file or directory"},
 		{func(f *Files) { f.Protocols = "SSLv3" }, "", `"SSLv3" is no protocol version`},
-		{func(f *Files) { f.Ciphers = "RC4-MD5" }, "", `"RC4-MD5" is not offered`},
-		{func(f *Files) { f.Suites = "TLS_AES_128_CCM_SHA256" }, "", `"TLS_AES_128_CCM_SHA256" is not offered`},
+		{func(f *Files) { f.Ciphers = "RC4-MD5" }, "", `unsupported cipher "RC4-MD5"`},
+		{func(f *Files) { f.Suites = "TLS_AES_128_CCM_SHA256" }, "", `unsupported cipher suite "TLS_AES_128_CCM_SHA256"`},
 	} {
 		files := f.Files
 		c.change(&files)

@@ -128,7 +128,7 @@ func TestPartOfAWalk(t *testing.T) {
 	}
 	lines := r.in.Top(r.tx, []Section{Prefixes}, 10, names)
 	var seen, of int64
-	if _, err := fmt.Sscanf(lines[0].Figures, "%d of %d keys", &seen, &of); err != nil || seen < atOnce || seen > 2*atOnce || of != n {
+	if _, err := fmt.Sscanf(lines[0].Figures, "estimated from %d of %d keys", &seen, &of); err != nil || seen < atOnce || seen > 2*atOnce || of != n {
 		t.Errorf("%q: %v", lines[0].Figures, err)
 	}
 	groups := r.in.now.groups()
