@@ -298,6 +298,16 @@ func TestM12FlippedBytesInNotes(t *testing.T) {
 	}
 }
 
+// flipMarkByte inverts a byte of the mark. The mark is random, so writing a fixed value would sometimes change nothing.
+func flipMarkByte(f *os.File) error {
+	var b [1]byte
+	if _, err := f.ReadAt(b[:], 20); err != nil {
+		return err
+	}
+	_, err := f.WriteAt([]byte{^b[0]}, 20)
+	return err
+}
+
 func TestM12MemoryFileDamaged(t *testing.T) {
 	w := newWarmth(t)
 	_, back := w.keptFiles()
@@ -308,7 +318,7 @@ func TestM12MemoryFileDamaged(t *testing.T) {
 		"truncated":   {func(f *os.File) error { return f.Truncate(8192) }, arena.ErrSize},
 		"emptied":     {func(f *os.File) error { return f.Truncate(0) }, ErrMixed},
 		"longer":      {func(f *os.File) error { return f.Truncate(1 << 24) }, arena.ErrSize},
-		"other mark":  {func(f *os.File) error { _, err := f.WriteAt([]byte("x"), 20); return err }, ErrMixed},
+		"other mark":  {flipMarkByte, ErrMixed},
 		"no mark":     {func(f *os.File) error { _, err := f.WriteAt([]byte("x"), 2); return err }, ErrMixed},
 		"other pages": {func(f *os.File) error { _, err := f.WriteAt(make([]byte, 4096), 8192); return err }, arena.ErrPages},
 	} {
