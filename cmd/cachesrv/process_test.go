@@ -272,7 +272,7 @@ func TestHangupReloads(t *testing.T) {
 	}
 	put("foo bar\n")
 	signalTo(t, cmd.Process, syscall.SIGHUP)
-	got += until(t, log, "not reloaded")
+	got += until(t, log, "cannot reload TLS certificates")
 	if !strings.Contains(got, "r.conf:2") || strings.Contains(got, "sesame") {
 		t.Errorf("the log:\n%s", got)
 	}

@@ -207,8 +207,8 @@ func TestPriorityUnderAFilter(t *testing.T) {
 // TestWithoutIOUring: a busy server that finds it refused says so once and goes on, also where trying would end the process.
 func TestWithoutIOUring(t *testing.T) {
 	for filter, why := range map[string]string{
-		"no io_uring": "operation not permitted", "no trying": "a seccomp filter forbids it",
-		"enter fails": "operation not permitted", "enter kills": "a seccomp filter forbids it",
+		"no io_uring": "operation not permitted", "no trying": "blocked by a seccomp filter",
+		"enter fails": "operation not permitted", "enter kills": "blocked by a seccomp filter",
 	} {
 		t.Run(filter, func(t *testing.T) {
 			cmd := under(t, filter, "cachesrv", "--port=0", "--unixsocket=s")
@@ -237,7 +237,7 @@ func TestWithoutIOUring(t *testing.T) {
 					}
 				})
 			}
-			if line := until(t, log, "io_uring cannot be used"); !strings.Contains(line, why) {
+			if line := until(t, log, "io_uring is unavailable"); !strings.Contains(line, why) {
 				t.Errorf("the reason is missing: %s", line)
 			}
 			close(over)

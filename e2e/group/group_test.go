@@ -357,13 +357,13 @@ func TestWhatAMemberRefuses(t *testing.T) {
 		want   string
 		args   []any
 	}{
-		{was, "ERR The members of this server's group choose its primary", []any{"REPLICAOF", "NO", "ONE"}},
-		{1 - was, "ERR The members of this server's group choose its primary", []any{"REPLICAOF", "127.0.0.1", "1"}},
+		{was, "ERR This server is in a group, which elects its primary", []any{"REPLICAOF", "NO", "ONE"}},
+		{1 - was, "ERR This server is in a group, which elects its primary", []any{"REPLICAOF", "127.0.0.1", "1"}},
 		{1 - was, "ERR FAILOVER is not valid when server is a replica.", []any{"FAILOVER"}},
 		{was, "ERR FAILOVER target HOST and PORT is not a replica.", []any{"FAILOVER", "TO", "127.0.0.1", 1}},
 		{was, "ERR In a group, FAILOVER takes TO host port and TIMEOUT milliseconds", []any{"FAILOVER", "ABORT"}},
-		{2, "ERR This is an arbiter of a group: it has no data", []any{"SET", "a", "b"}},
-		{2, "ERR This is an arbiter of a group: it has no data", []any{"GET", "a"}},
+		{2, "ERR This node is an arbiter and holds no data", []any{"SET", "a", "b"}},
+		{2, "ERR This node is an arbiter and holds no data", []any{"GET", "a"}},
 		{2, "ERR No such master with that name", []any{"SENTINEL", "MASTER", "others"}},
 	} {
 		if _, err := ask(g.members[c.member], c.args...); err == nil || !strings.HasPrefix(err.Error(), c.want) {

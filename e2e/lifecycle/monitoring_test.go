@@ -15,7 +15,7 @@ func TestHTTPPort(t *testing.T) {
 	for _, start := range []func(testing.TB, ...string) *harness.Server{harness.Redis, harness.Memcached} {
 		_, port := port(t)
 		s := start(t, "--http-port="+port, "--http-bind=127.0.0.1")
-		for path, want := range map[string]string{"healthz": "ok\n", "readyz": "ok\n", "metrics": "\n" + s.Kind + "_up 1\n", "": "here are /metrics, /healthz and /readyz\n"} {
+		for path, want := range map[string]string{"healthz": "ok\n", "readyz": "ok\n", "metrics": "\n" + s.Kind + "_up 1\n", "": "available endpoints: /metrics, /healthz and /readyz\n"} {
 			reply, err := http.Get("http://127.0.0.1:" + port + "/" + path)
 			if err != nil {
 				t.Fatal(err)

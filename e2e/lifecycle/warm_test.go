@@ -76,14 +76,14 @@ func TestWarmRestartMemcached(t *testing.T) {
 	}
 	s.Wait(t, 20*time.Second)
 	s = harness.Memcached(t, "--memory-file="+file)
-	if out := s.Output(); !strings.Contains(out, "no warm restart") || !strings.Contains(out, "the last process did not end cleanly") {
+	if out := s.Output(); !strings.Contains(out, "no warm restart") || !strings.Contains(out, "the previous process did not shut down cleanly") {
 		t.Errorf("after a crash it says\n%s", out)
 	}
 	c = s.Dial(t)
 	c.Ask("get key:7\r\nset a 0 0 1\r\nb\r\n", "END\r\nSTORED\r\n")
 	stop(t, s, syscall.SIGTERM)
 	s = harness.Memcached(t, "--memory-file="+file, "--item-size-max=2mb")
-	if out := s.Output(); !strings.Contains(out, "written under other settings") {
+	if out := s.Output(); !strings.Contains(out, "written with different settings") {
 		t.Errorf("with another item size it says\n%s", out)
 	}
 	s.Dial(t).Ask("get a\r\n", "END\r\n")
@@ -166,7 +166,7 @@ func TestMemoryFileRefusals(t *testing.T) {
 	}
 	file := filepath.Join(tmpfs(t), "memory")
 	harness.Memcached(t, "--memory-file="+file)
-	if code, out := run(t, harness.Bin(t), "--engine=memcached", "--port=0", "--unixsocket="+filepath.Join(t.TempDir(), "s"), "--memory-file="+file); code == 0 || !strings.Contains(out, "another process uses") {
+	if code, out := run(t, harness.Bin(t), "--engine=memcached", "--port=0", "--unixsocket="+filepath.Join(t.TempDir(), "s"), "--memory-file="+file); code == 0 || !strings.Contains(out, "in use by another process") {
 		t.Errorf("twice: status %d\n%s", code, out)
 	}
 }

@@ -96,7 +96,7 @@ func TestFlagsOfTLS(t *testing.T) {
 		"--tls --cacert /nowhere redis://127.0.0.1:1":      "--cacert",
 		"--tls --cert /nowhere redis://127.0.0.1:1":        "--cert, --key",
 		"--tls --spawn memcached":                          "starts redis servers only",
-		"--tls --cacert /proc/version redis://127.0.0.1:1": "no certificate in it",
+		"--tls --cacert /proc/version redis://127.0.0.1:1": "no certificate found",
 	} {
 		c := Command()
 		c.SetArgs(strings.Fields(args))
