@@ -58,10 +58,10 @@ func (u *user) access() string {
 	for i, word := range words {
 		open = open || word[0] == '('
 		if rest, ends := strings.CutSuffix(word, ")"); open && ends {
-			words[i], open = rest+keptFromClients+")", false
+			words[i], open = rest+restrictedRules()+")", false
 		}
 	}
-	return strings.Join(words, " ") + keptFromClients
+	return strings.Join(words, " ") + restrictedRules()
 }
 
 // namesChannels reports whether the access string has a rule about channels. Then no default widens it.

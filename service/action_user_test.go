@@ -16,7 +16,7 @@ func TestKeptFromUsers(t *testing.T) {
 	if err := u.check(); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := u.rule(), "nopass on ~user(1) +get (~a* +@all"+keptFromClients+") (+config|get"+keptFromClients+")"+keptFromClients; got != want {
+	if got, want := u.rule(), "nopass on ~user(1) +get (~a* +@all"+restrictedRules()+") (+config|get"+restrictedRules()+")"+restrictedRules(); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }

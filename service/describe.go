@@ -80,7 +80,7 @@ func (s *Service) settle(ctx context.Context, group bool, id string) {
 // groupOf is a replication group as callers see it. s.mu is held.
 func (s *Service) groupOf(c *cache) *api.ReplicationGroup {
 	g := &api.ReplicationGroup{
-		ReplicationGroupId: c.ID, Description: c.Description, Status: c.Status, ARN: s.arn("replicationgroup", c.ID), ReplicationGroupCreateTime: c.Created,
+		ReplicationGroupId: c.ID, Description: c.Description, Status: s.statusOf(c), ARN: s.arn("replicationgroup", c.ID), ReplicationGroupCreateTime: c.Created,
 		Engine: c.Engine, CacheNodeType: c.NodeType, AutomaticFailover: enabled(c.AutomaticFailover || c.Cluster), MultiAZ: enabled(c.MultiAZ),
 		ClusterEnabled: new(c.Cluster || c.Compatible), ClusterMode: c.mode(), MemberClusters: []string{},
 		SnapshotRetentionLimit: new(c.SnapshotRetention), SnapshotWindow: c.SnapshotWindow, AutoMinorVersionUpgrade: c.MinorUpgrades,
@@ -102,7 +102,7 @@ func (s *Service) groupOf(c *cache) *api.ReplicationGroup {
 		g.PendingModifiedValues.PrimaryClusterId = c.Wish.Node
 	}
 	for _, sh := range c.Shards {
-		ng := api.NodeGroup{NodeGroupId: sh.ID, Status: c.Status, Slots: sh.Slots}
+		ng := api.NodeGroup{NodeGroupId: sh.ID, Status: g.Status, Slots: sh.Slots}
 		// An endpoint is told as soon as it is open: whoever connects earlier would be refused.
 		if c.Status != statusCreating && !c.Cluster {
 			ng.PrimaryEndpoint, ng.ReaderEndpoint = c.endpoint(sh.Endpoint), c.endpoint(sh.Reader)
@@ -137,7 +137,7 @@ const (
 // clusterOf is a cache cluster as callers see it; n is the node of a replication group that it stands for, nil for a cluster of its own. s.mu is held.
 func (s *Service) clusterOf(c *cache, n *node) *api.CacheCluster {
 	cc := &api.CacheCluster{
-		CacheClusterId: c.ID, CacheNodeType: c.NodeType, Engine: c.Engine, EngineVersion: c.Version, CacheClusterStatus: c.Status, CacheClusterCreateTime: c.Created,
+		CacheClusterId: c.ID, CacheNodeType: c.NodeType, Engine: c.Engine, EngineVersion: c.Version, CacheClusterStatus: s.statusOf(c), CacheClusterCreateTime: c.Created,
 		PreferredMaintenanceWindow: c.MaintenanceWindow, CacheParameterGroup: &api.CacheParameterGroupStatus{CacheParameterGroupName: c.Parameters, ParameterApplyStatus: inSync, CacheNodeIdsToReboot: []string{}},
 		CacheSubnetGroupName: c.SubnetGroup, AutoMinorVersionUpgrade: c.MinorUpgrades, PendingModifiedValues: &api.PendingModifiedValues{},
 		SnapshotRetentionLimit: new(c.SnapshotRetention), SnapshotWindow: c.SnapshotWindow, AuthTokenEnabled: new(c.wantsToken()), AuthTokenLastModifiedDate: c.TokenSet, CacheSecurityGroups: []api.CacheSecurityGroupMembership{}, SecurityGroups: []api.SecurityGroupMembership{},
@@ -163,8 +163,8 @@ func (s *Service) clusterOf(c *cache, n *node) *api.CacheCluster {
 		}
 	}
 	add := func(id string, n *node, at string) {
-		serving := c.Status
-		if s.down[n.ID] && serving == statusAvailable {
+		serving := s.statusOf(c)
+		if s.down[n.ID] && c.Status == statusAvailable {
 			serving, cc.CacheClusterStatus = nodeRebooting, statusRebooting
 		}
 		status := inSync

@@ -44,6 +44,8 @@ type keeper struct {
 	after   <-chan struct{} // the end of the keeper that had the servers before; nil: none had
 
 	progress      stallWatch
+	faultSince    time.Time  // see watchHealth; zero: the cache serves
+	impaired      bool       // written by the keeper with Service.mu held, so that requests can read it
 	ghostsChecked *cache     // the record with which forgetGhosts last found nothing to do
 	stopped       bool       // see stopRejected
 	finalSave     chan error // gets the outcome of the final snapshot; nil: none is being made
@@ -101,6 +103,7 @@ func (k *keeper) step(c *cache) (settled, over bool) {
 	}
 	settled = k.pass(c)
 	k.watchProgress(k.record())
+	k.watchHealth(k.record(), time.Now())
 	return settled, false
 }
 

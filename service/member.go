@@ -94,6 +94,9 @@ type serverInfo struct {
 	offset    int64
 	loads     int64 // how often it has read its settings; 0: the server runs an older program, which does not say
 
+	groupStatus string // in cluster mode: group_status; "": the server runs an older program
+	groupReason string
+
 	history       string // replication ID
 	formerHistory string // the ID before the last failover, which is valid up to formerEnd
 	formerEnd     int64
@@ -281,6 +284,7 @@ func readInfo(info string) serverInfo {
 	}
 	s := serverInfo{cluster: lines["redis_mode"] == "cluster", loading: lines["loading"] == "1", replica: lines["role"] == "slave", offset: number("master_repl_offset"), heirs: number("group_heirs"), voters: number("group_voters"), inTouch: lines["group_in_touch"] == "1", leads: lines["group_takes_writes"] == "1", loads: number("config_loads")}
 	s.handing = lines["master_failover_state"] != "no-failover" && lines["master_failover_state"] != ""
+	s.groupStatus, s.groupReason = lines["group_status"], lines["group_status_reason"]
 	s.fenceable = lines["lease_supported"] == "1"
 	s.history, s.formerHistory, s.formerEnd = lines["master_replid"], lines["master_replid2"], number("second_repl_offset")-1
 	if s.replica {

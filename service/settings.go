@@ -92,9 +92,6 @@ func (s *Service) settingsOf(c *cache, n *node) map[string]string {
 	return all
 }
 
-// keptFromClients is what callers of ElastiCache cannot do to its servers either: the service does it.
-const keptFromClients = " -acl|setuser -acl|deluser -acl|load -acl|save -bgrewriteaof -bgsave -config -debug -failover -migrate -module -psync -replicaof -save -shutdown -slaveof -sync"
-
 // usersOf is the access control list of a redis.
 func (s *Service) usersOf(c *cache) string {
 	lines := []string{fmt.Sprintf("user %s on >%s ~* &* +@all", serviceUser, c.Secret)}
@@ -105,7 +102,7 @@ func (s *Service) usersOf(c *cache) string {
 		if len(c.Tokens) > 0 && c.Tokens[0] != "" {
 			password = " #" + strings.Join(c.Tokens, " #")
 		}
-		lines = append(lines, "user default on"+password+" ~* &* +@all"+keptFromClients)
+		lines = append(lines, "user default on"+password+" ~* &* +@all"+restrictedRules())
 	}
 	slices.Sort(lines)
 	return strings.Join(lines, "\n") + "\n"

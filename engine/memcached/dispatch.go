@@ -21,6 +21,10 @@ func (x *call) request(in []byte, nl int) int {
 		x.unknown(line)
 		return nl + 1
 	}
+	if x.e.set.managed && x.restricted(cmd) {
+		x.write(replyManaged)
+		return nl + 1
+	}
 	x.s.settle()
 	if cmd.has(flagKeys) {
 		return x.retrieve(cmd, line, pos, nl)

@@ -20,6 +20,7 @@ type rules struct {
 	detail     bool // stats detail is on from the start
 	delimiter  byte // of prefixes
 	trackSizes bool // -o track_sizes
+	managed    bool // clients may send only managedCommands
 }
 
 func newRules(s *config.Settings) rules {
@@ -33,6 +34,7 @@ func newRules(s *config.Settings) rules {
 		detail:     s.Bool("stats-detail"),
 		delimiter:  s.Get("prefix-delimiter")[0],
 		trackSizes: s.Bool("track-sizes"),
+		managed:    isManaged(s),
 	}
 }
 
