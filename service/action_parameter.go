@@ -52,15 +52,25 @@ func (s *Service) parametersAs(g *parameterGroup) *api.CacheParameterGroup {
 	return &api.CacheParameterGroup{CacheParameterGroupName: g.Name, CacheParameterGroupFamily: g.Family, Description: g.Description, ARN: s.arn("parametergroup", g.Name)}
 }
 
-// changeParameters records other values and has the keepers of the caches that use them look. s.mu is held.
-func (s *Service) changeParameters(name string, f func(g *parameterGroup) error) error {
+// changeParameters records other values and has the keepers of the caches that use them look. reserves: f may
+// change the reserved memory. It is called without s.mu.
+func (s *Service) changeParameters(name string, reserves bool, f func(g *parameterGroup) error) error {
 	name = strings.ToLower(name)
+	var measured map[place]map[string]usage
+	if reserves {
+		measured = s.measureUsers(name)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if strings.HasPrefix(name, defaultPrefix) && s.findParameters(name) != nil {
 		return api.InvalidCacheParameterGroupStateFault.New("%s is a default group, which cannot be changed: create one of your own", name)
 	}
 	g, err := s.parameterGroups.change(name, func(g *parameterGroup) error {
 		before := g.Values[clusterEnabled]
-		if err := f(g); err != nil || g.Values[clusterEnabled] == before {
+		if err := f(g); err != nil {
+			return err
+		}
+		if err := s.checkReserved(g, measured); err != nil || g.Values[clusterEnabled] == before {
 			return err
 		}
 		if users := s.withParameters(name); len(users) > 0 {
@@ -102,9 +112,8 @@ func (s *Service) modifyCacheParameterGroup(_ context.Context, in *api.ModifyCac
 	for _, p := range in.ParameterNameValues {
 		values[p.ParameterName] = p.ParameterValue
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if err := s.changeParameters(in.CacheParameterGroupName, func(g *parameterGroup) error { return g.set(values) }); err != nil {
+	reserves := values[reservedPercent] != "" || values[reservedMemcached] != ""
+	if err := s.changeParameters(in.CacheParameterGroupName, reserves, func(g *parameterGroup) error { return g.set(values) }); err != nil {
 		return nil, err
 	}
 	return &api.ModifyCacheParameterGroupOutput{CacheParameterGroupName: strings.ToLower(in.CacheParameterGroupName)}, nil
@@ -114,9 +123,7 @@ func (s *Service) resetCacheParameterGroup(_ context.Context, in *api.ResetCache
 	if !in.ResetAllParameters && len(in.ParameterNameValues) == 0 {
 		return nil, api.InvalidParameterCombinationException.New("Name the parameters, or set ResetAllParameters")
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	err := s.changeParameters(in.CacheParameterGroupName, func(g *parameterGroup) error {
+	err := s.changeParameters(in.CacheParameterGroupName, true, func(g *parameterGroup) error {
 		if in.ResetAllParameters {
 			g.Values = nil
 		}

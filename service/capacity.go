@@ -73,8 +73,10 @@ func (s *Service) dialPrimary(c *cache, sh *shard) (*link, error) {
 }
 
 // maxMemory is the limit of each node of a cache: its type's memory less the reserved part. s.mu is held.
-func (s *Service) maxMemory(c *cache) int64 {
-	return c.Memory / 100 * (100 - s.applyParameters(c, map[string]string{}))
+func (s *Service) maxMemory(c *cache) int64 { return s.findParameters(c.Parameters).maxMemory(c) }
+
+func (g *parameterGroup) maxMemory(c *cache) int64 {
+	return c.Memory / 100 * (100 - g.apply(c, map[string]string{}))
 }
 
 func mib(n int64) string { return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20)) }
@@ -86,6 +88,41 @@ func (s *Service) checkSmallerNodes(c *cache, measured map[string]usage) error {
 	if limit >= s.maxMemory(s.tableOf(c.Group).rows[c.ID]) {
 		return nil
 	}
+	return c.checkFits(limit, measured)
+}
+
+// measureUsers measures the caches that use a parameter group. It is called without s.mu.
+func (s *Service) measureUsers(parameters string) map[place]map[string]usage {
+	s.mu.Lock()
+	caches := s.caches()
+	s.mu.Unlock()
+	all := map[place]map[string]usage{}
+	for _, c := range caches {
+		if c.Parameters == strings.ToLower(parameters) {
+			all[place{c.Group, c.ID}] = s.measure(c.Group, c.ID)
+		}
+	}
+	return all
+}
+
+// checkReserved refuses new values of a parameter group that lower maxmemory below what one of its caches holds. A
+// cache that has never been available is left to restoreFits. s.mu is held.
+func (s *Service) checkReserved(g *parameterGroup, measured map[place]map[string]usage) error {
+	for _, c := range s.caches() {
+		if c.Parameters != g.Name || c.Fresh || c.Status == statusCreating || c.Status == statusFailed || c.Status == statusDeleting {
+			continue
+		}
+		if limit := g.maxMemory(c); limit < s.maxMemory(c) {
+			if err := c.checkFits(limit, measured[place{c.Group, c.ID}]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// checkFits refuses a limit that a shard exceeds, or may exceed because it was not measured.
+func (c *cache) checkFits(limit int64, measured map[string]usage) error {
 	for _, sh := range c.Shards {
 		switch u, known := measured[sh.ID]; {
 		case !known:

@@ -279,10 +279,15 @@ func (s *Service) parametersFor(name string, v *version) (string, error) {
 
 // applyParameters writes what a cache's group says into settings, and gives how many percent of the memory are kept from data. s.mu is held.
 func (s *Service) applyParameters(c *cache, settings map[string]string) (reserved int64) {
+	return s.findParameters(c.Parameters).apply(c, settings)
+}
+
+// apply is applyParameters for a group that need not be on record yet.
+func (g *parameterGroup) apply(c *cache, settings map[string]string) (reserved int64) {
 	rows := parametersOf(c.Engine)
 	for i := range rows {
 		p := &rows[i]
-		value := s.parameterOf(c, p)
+		value := g.valueFor(c, p)
 		switch {
 		case p.name == reservedPercent:
 			reserved, _ = strconv.ParseInt(value, 10, 64)
@@ -298,7 +303,11 @@ func (s *Service) applyParameters(c *cache, settings map[string]string) (reserve
 
 // parameterOf is the value that a parameter has for a cache; "": the setting's default. s.mu is held.
 func (s *Service) parameterOf(c *cache, p *parameter) string {
-	if g := s.findParameters(c.Parameters); g != nil { // nil in a state that was copied in parts
+	return s.findParameters(c.Parameters).valueFor(c, p)
+}
+
+func (g *parameterGroup) valueFor(c *cache, p *parameter) string {
+	if g != nil { // nil in a state that was copied in parts
 		if _, value, changed := g.given(p); changed {
 			return value
 		}

@@ -103,6 +103,12 @@ func TestDataThatDoesNotFitANode(t *testing.T) {
 	s.Refused("InvalidParameterCombination", "ModifyReplicationGroup", "ReplicationGroupId=large", "CacheNodeType=cache.my.small", "ApplyImmediately=true")
 	s.parameters("reserving", "reserved-memory-percent", "80")
 	s.Refused("InvalidParameterCombination", "ModifyReplicationGroup", "ReplicationGroupId=large", "CacheParameterGroupName=reserving", "ApplyImmediately=true")
+	s.parameters("used", "reserved-memory-percent", "20")
+	s.Must("ModifyReplicationGroup", "ReplicationGroupId=large", "CacheParameterGroupName=used", "ApplyImmediately=true")
+	s.Available("large")
+	reserve := []string{"CacheParameterGroupName=used", "ParameterNameValues.ParameterNameValue.1.ParameterName=reserved-memory-percent"}
+	s.Refused("InvalidParameterCombination", "ModifyCacheParameterGroup", append(reserve, "ParameterNameValues.ParameterNameValue.1.ParameterValue=80")...)
+	s.Must("ModifyCacheParameterGroup", append(reserve, "ParameterNameValues.ParameterNameValue.1.ParameterValue=25")...)
 	for _, action := range []string{"TestMigration", "StartMigration"} {
 		s.Refused("InvalidParameterCombination", action, "ReplicationGroupId=small", "CustomerNodeEndpointList.member.1.Address="+large.Address, "CustomerNodeEndpointList.member.1.Port=6379")
 	}
