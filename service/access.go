@@ -31,12 +31,12 @@ func Keys(dir string) (map[string]string, error) {
 	for _, line := range lines {
 		words := strings.Fields(line.Text)
 		if len(words) != 2 {
-			return nil, fmt.Errorf("%s:%d: want an access key and its secret", path, line.Number) // the line may be a secret
+			return nil, fmt.Errorf("%s:%d: expected an access key and its secret", path, line.Number) // the line may be a secret
 		}
 		keys[words[0]] = words[1]
 	}
 	if len(keys) == 0 {
-		return nil, fmt.Errorf("%s has no key: nobody could call", path)
+		return nil, fmt.Errorf("%s contains no access keys: add one, or remove the file to allow only local requests", path)
 	}
 	return keys, nil
 }

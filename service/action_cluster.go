@@ -106,7 +106,7 @@ func (s *Service) completeCluster(c *cache, in *api.CreateCacheClusterInput) err
 	if c.memcached() {
 		addresses, err := s.take(1, c.Port)
 		if err != nil {
-			return api.InsufficientCacheClusterCapacityFault.New("There is no address for the cluster: %v", err)
+			return api.InsufficientCacheClusterCapacityFault.New("Cannot allocate an address for the cluster: %v", err)
 		}
 		c.Configuration = addresses[0]
 	}
@@ -143,7 +143,7 @@ func (s *Service) addSingles(c *cache, count int, w spread) error {
 	}
 	addresses, err := s.take(count*each, c.Port)
 	if err != nil {
-		return api.InsufficientCacheClusterCapacityFault.New("There are no addresses for the nodes: %v", err)
+		return api.InsufficientCacheClusterCapacityFault.New("Cannot allocate addresses for the nodes: %v", err)
 	}
 	for i := range count {
 		c.LastNode++
@@ -179,7 +179,7 @@ func (s *Service) joinGroup(id string, in *api.CreateCacheClusterInput) (*api.Cr
 			return busyGroup(c)
 		}
 		if c.Cluster {
-			return notYet("more replicas in cluster mode")
+			return notYet("adding replicas with CreateCacheCluster in cluster mode")
 		}
 		if err := c.hasAlike(in); err != nil {
 			return err
@@ -204,7 +204,7 @@ func (s *Service) joinGroup(id string, in *api.CreateCacheClusterInput) (*api.Cr
 
 // hasAlike refuses a new replica that is to be otherwise than the other nodes of its group. Its tags are not looked at: a node has those of the group.
 func (c *cache) hasAlike(in *api.CreateCacheClusterInput) error {
-	return fixed("a replica is like the other nodes of "+c.ID, map[string]bool{
+	return fixed("a replica inherits the settings of "+c.ID, map[string]bool{
 		"Engine": differs(in.Engine, c.Engine), "EngineVersion": differsFrom(in.EngineVersion, c.Version), "CacheNodeType": differs(in.CacheNodeType, c.NodeType),
 		"CacheParameterGroupName": differs(in.CacheParameterGroupName, c.Parameters), "CacheSubnetGroupName": differs(in.CacheSubnetGroupName, c.SubnetGroup),
 		"SecurityGroupIds": len(in.SecurityGroupIds) > 0 && !slices.Equal(in.SecurityGroupIds, c.SecurityGroups), "Port": value(in.Port, c.Port) != c.Port,
@@ -218,7 +218,7 @@ func (c *cache) hasAlike(in *api.CreateCacheClusterInput) error {
 }
 
 func busyCluster(c *cache) error {
-	return api.InvalidCacheClusterStateFault.New("Cache cluster %s must be available, and is %s.", c.ID, c.Status)
+	return api.InvalidCacheClusterStateFault.New("Cache cluster %s must be available, but is %s.", c.ID, c.Status)
 }
 
 func (s *Service) modifyCacheCluster(_ context.Context, in *api.ModifyCacheClusterInput) (*api.ModifyCacheClusterOutput, error) {
@@ -265,7 +265,7 @@ func (s *Service) modifyCacheCluster(_ context.Context, in *api.ModifyCacheClust
 	}
 	if c == nil {
 		if group, _ := s.clusterNamed(in.CacheClusterId); group != nil {
-			return nil, api.InvalidParameterCombinationException.New("%s is a node of replication group %s: modify that", in.CacheClusterId, group.ID)
+			return nil, api.InvalidParameterCombinationException.New("%s is a node of replication group %s: modify the replication group instead", in.CacheClusterId, group.ID)
 		}
 		return nil, clusterNotFound(in.CacheClusterId)
 	}
@@ -283,9 +283,9 @@ func (s *Service) recount(c *cache, count int, remove []string, w spread) error 
 		}
 		return nil
 	case !c.memcached():
-		return api.InvalidParameterCombinationException.New("A cache cluster of %s has one node; replicas are made by a replication group", c.Engine)
+		return api.InvalidParameterCombinationException.New("A %s cache cluster has exactly one node: use a replication group for replicas", c.Engine)
 	case count < 1 || count > mostNodes:
-		return api.InvalidParameterValueException.New("A cluster has 1 to %d nodes, not %d", mostNodes, count)
+		return api.InvalidParameterValueException.New("A cluster must have 1 to %d nodes, not %d", mostNodes, count)
 	case count > now:
 		return s.addSingles(c, count-now, w)
 	case len(remove) != now-count:
@@ -316,21 +316,21 @@ func (s *Service) deleteCacheCluster(_ context.Context, in *api.DeleteCacheClust
 	_, err := s.change(c.Group, c.ID, func(c *cache) error {
 		if n == nil {
 			if c.Status == statusDeleting {
-				return api.InvalidCacheClusterStateFault.New("Cache cluster %s is being deleted already.", id)
+				return api.InvalidCacheClusterStateFault.New("Cache cluster %s is already being deleted.", id)
 			}
 			return s.end(c, in.FinalSnapshotIdentifier)
 		}
 		sh, n := c.find(id)
 		switch stay := len(sh.staying()); {
 		case in.FinalSnapshotIdentifier != "":
-			return api.InvalidParameterCombinationException.New("%s is a node of replication group %s, whose data stays: CreateSnapshot makes a snapshot of it", id, c.ID)
+			return api.InvalidParameterCombinationException.New("%s is a node of replication group %s and cannot have a final snapshot: use CreateSnapshot instead", id, c.ID)
 		case c.nodes() == 1:
 			return api.InvalidCacheClusterStateFault.New("Cannot delete the cache cluster since it is the only member of a replication group. Delete the replication group instead.")
 		case id != sh.Primary && stay == 2 && c.AutomaticFailover && !c.Cluster:
 			return api.InvalidCacheClusterStateFault.New("Cannot delete the cache cluster because it is the only read replica for replication group %s which has autofailover enabled or pending. "+
 				"You can disable autofailover and then delete this cache cluster. Alternatively, to delete the entire replication group, use DeleteReplicationGroup.", c.ID)
 		case id == sh.Primary:
-			return api.InvalidCacheClusterStateFault.New("%s is the primary of replication group %s: delete that, or make another node its primary first", id, c.ID)
+			return api.InvalidCacheClusterStateFault.New("%s is the primary of replication group %s: delete the replication group, or promote another node first", id, c.ID)
 		}
 		if c.Status != statusAvailable {
 			return busyGroup(c)

@@ -17,7 +17,7 @@ import (
 // groupAround makes a group of a cache cluster, which becomes its primary. c has what the caller says of the group.
 func (s *Service) groupAround(in *api.CreateReplicationGroupInput, c *cache, l *layout) (*api.CreateReplicationGroupOutput, error) {
 	if c.Cluster || c.Compatible {
-		return nil, notYet("a cache cluster that goes on in cluster mode")
+		return nil, notYet("converting a cache cluster to a replication group in cluster mode")
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -53,14 +53,14 @@ func (s *Service) groupAround(in *api.CreateReplicationGroupInput, c *cache, l *
 func (c *cache) goesOnAs(in *api.CreateReplicationGroupInput) error {
 	switch {
 	case c.memcached():
-		return api.InvalidParameterCombinationException.New("%s is a memcached, which has no replicas", c.ID)
+		return api.InvalidParameterCombinationException.New("%s is a Memcached cluster, which cannot have replicas", c.ID)
 	case c.Status != statusAvailable:
 		return busyCluster(c)
 	case value(in.TransitEncryptionEnabled, c.TLS) != c.TLS || value(in.AtRestEncryptionEnabled, c.AtRest) != c.AtRest || differs(in.KmsKeyId, c.Key) ||
 		len(in.UserGroupIds) > 0 || in.AuthToken != "" && !slices.Equal([]string{hash(in.AuthToken)}, c.Tokens) || in.TransitEncryptionMode != "" && (!c.TLS || in.TransitEncryptionMode != c.encryptionMode()):
-		return api.InvalidParameterCombinationException.New("%s goes on with the encryption and the password that it has: ModifyReplicationGroup changes those of the group", c.ID)
+		return api.InvalidParameterCombinationException.New("The new group inherits the encryption and authentication settings of %s: change them afterwards with ModifyReplicationGroup", c.ID)
 	}
-	return fixed("the group goes on with what "+c.ID+" has", map[string]bool{
+	return fixed("the group inherits the settings of "+c.ID+" has", map[string]bool{
 		"SnapshotArns": len(in.SnapshotArns) > 0, "SnapshotName": in.SnapshotName != "", "Engine": differs(in.Engine, c.Engine), "EngineVersion": differsFrom(in.EngineVersion, c.Version),
 		"CacheNodeType": differs(in.CacheNodeType, c.NodeType), "CacheParameterGroupName": differs(in.CacheParameterGroupName, c.Parameters), "Port": value(in.Port, c.Port) != c.Port,
 	})
@@ -101,7 +101,7 @@ func (s *Service) addReplicas(c *cache, l *layout) error {
 	}
 	addresses, err := s.take(replicas+2, c.Port)
 	if err != nil {
-		return api.InsufficientCacheClusterCapacityFault.New("There are no addresses for the group: %v", err)
+		return api.InsufficientCacheClusterCapacityFault.New("Cannot allocate addresses for the group: %v", err)
 	}
 	sh.Endpoint, sh.Reader = addresses[0], addresses[1]
 	if len(zones) > 0 {
@@ -116,7 +116,7 @@ func (s *Service) addReplicas(c *cache, l *layout) error {
 // retain has the primary of a group that is being deleted go on as a cache cluster. s.mu is held.
 func (s *Service) retain(g *cache) error {
 	if g.Cluster {
-		return notYet("a primary that stays when a group in cluster mode ends")
+		return notYet("retaining the primary of a group in cluster mode")
 	}
 	sh := g.Shards[0]
 	if s.clusters.rows[sh.Primary] != nil {

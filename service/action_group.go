@@ -153,7 +153,7 @@ func (s *Service) addShards(c *cache, l *layout) error {
 	}
 	addresses, err := s.take(nodes+2, c.Port)
 	if err != nil {
-		return api.InsufficientCacheClusterCapacityFault.New("There are no addresses for the group: %v", err)
+		return api.InsufficientCacheClusterCapacityFault.New("Cannot allocate addresses for the group: %v", err)
 	}
 	c.Shards = nil
 	for i := range l.shards {
@@ -233,7 +233,7 @@ func (s *Service) addUsers(c *cache, groups []string) error {
 		}
 	}
 	if len(c.Users) > 1 {
-		return api.InvalidParameterCombinationException.New("A group has one user group at most")
+		return api.InvalidParameterCombinationException.New("A replication group can have at most one user group")
 	}
 	return nil
 }
@@ -277,7 +277,7 @@ func (s *Service) end(c *cache, last string) error {
 			return err
 		}
 		if c.Status != statusAvailable {
-			return api.InvalidReplicationGroupStateFault.New("%s must be available for a final snapshot, and is %s.", c.ID, c.Status)
+			return api.InvalidReplicationGroupStateFault.New("%s must be available for a final snapshot, but is %s.", c.ID, c.Status)
 		}
 		if err := s.begin(r); err != nil {
 			return err
@@ -357,5 +357,5 @@ func (s *Service) testFailover(_ context.Context, in *api.TestFailoverInput) (*a
 }
 
 func busyGroup(c *cache) error {
-	return api.InvalidReplicationGroupStateFault.New("Replication group %s must be available, and is %s.", c.ID, c.Status)
+	return api.InvalidReplicationGroupStateFault.New("Replication group %s must be available, but is %s.", c.ID, c.Status)
 }

@@ -18,26 +18,26 @@ import (
 // sourceOf checks where the data is to come from: a server that answers, and wants no password. bytes is the size of its data.
 func sourceOf(list []api.CustomerNodeEndpoint) (from source, bytes int64, err error) {
 	if len(list) != 1 {
-		return source{}, 0, api.InvalidParameterValueException.New("Name one endpoint, that of the primary")
+		return source{}, 0, api.InvalidParameterValueException.New("Specify exactly one endpoint: the primary of the source")
 	}
 	from = source{list[0].Address, value(list[0].Port, 6379)}
 	at := net.JoinHostPort(from.Host, strconv.Itoa(from.Port))
 	conn, err := net.DialTimeout("tcp", at, 5*time.Second)
 	if err != nil {
-		return source{}, 0, api.InvalidParameterValueException.New("Nobody answers at %s: %v", at, err)
+		return source{}, 0, api.InvalidParameterValueException.New("Cannot connect to %s: %v", at, err)
 	}
 	defer conn.Close()
 	l := &link{conn, bufio.NewReader(conn)}
 	text, err := l.do(5*time.Second, "INFO", "replication")
 	if err != nil {
-		return source{}, 0, api.InvalidParameterValueException.New("%s is no redis that data can be taken from without a password: %v", at, err)
+		return source{}, 0, api.InvalidParameterValueException.New("%s is not a Redis server that allows replication without a password: %v", at, err)
 	}
 	if readInfo(text).replica {
-		return source{}, 0, api.InvalidParameterValueException.New("%s is a replica: name its primary", at)
+		return source{}, 0, api.InvalidParameterValueException.New("%s is a replica: specify its primary", at)
 	}
 	u, err := l.usage(false)
 	if err != nil {
-		return source{}, 0, api.InvalidParameterValueException.New("%s does not report how much memory its data takes: %v", at, err)
+		return source{}, 0, api.InvalidParameterValueException.New("%s does not report its memory usage: %v", at, err)
 	}
 	return from, u.dataset, nil
 }
@@ -82,13 +82,13 @@ func (s *Service) startMigration(_ context.Context, in *api.StartMigrationInput)
 	c, err := s.changeGroup(in.ReplicationGroupId, func(c *cache) error {
 		switch {
 		case c.Migration != nil:
-			return api.ReplicationGroupAlreadyUnderMigrationFault.New("Replication group %s takes over the data of %s already.", c.ID, c.Migration.Host)
+			return api.ReplicationGroupAlreadyUnderMigrationFault.New("Replication group %s is already migrating data from %s.", c.ID, c.Migration.Host)
 		case c.Status != statusAvailable:
 			return busyGroup(c)
 		case c.Cluster:
 			return notYet("migration into a group in cluster mode")
 		case c.TLS:
-			return api.InvalidParameterCombinationException.New("%s has encryption in transit, and would expect it of the source: make a group without, and another one of its snapshot", c.ID)
+			return api.InvalidParameterCombinationException.New("%s uses encryption in transit, which the source would need too: migrate into an unencrypted group, then restore its snapshot into an encrypted one", c.ID)
 		}
 		c.Migration, c.Status = &from, statusModifying
 		return nil
@@ -96,7 +96,7 @@ func (s *Service) startMigration(_ context.Context, in *api.StartMigrationInput)
 	if err != nil {
 		return nil, err
 	}
-	s.tell(c, "Migration from %s started: all data of the group is replaced", from.Host)
+	s.tell(c, "Migration from %s started: all data in the group will be replaced", from.Host)
 	return &api.StartMigrationOutput{ReplicationGroup: s.groupOf(c)}, nil
 }
 
@@ -107,7 +107,7 @@ func (s *Service) completeMigration(_ context.Context, in *api.CompleteMigration
 	defer s.mu.Unlock()
 	c, err := s.changeGroup(in.ReplicationGroupId, func(c *cache) error {
 		if c.Migration == nil {
-			return api.ReplicationGroupNotUnderMigrationFault.New("Replication group %s takes over no data.", c.ID)
+			return api.ReplicationGroupNotUnderMigrationFault.New("Replication group %s has no migration in progress.", c.ID)
 		}
 		if c.Status != statusAvailable && !in.Force { // not all of it is here
 			return busyGroup(c)

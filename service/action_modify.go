@@ -48,7 +48,7 @@ func (s *Service) modifyReplicationGroup(_ context.Context, in *api.ModifyReplic
 	}
 	s.tellFailover(c, before)
 	if c.Enabling && len(c.Shards[0].Nodes) == 2 {
-		s.tell(c, "There is no room for a third node, so %s has no replica at times while it goes over to cluster mode", c.ID)
+		s.tell(c, "No capacity for a third node: %s will temporarily have no replica while cluster mode is enabled", c.ID)
 	}
 	return &api.ModifyReplicationGroupOutput{ReplicationGroup: s.groupOf(c)}, nil
 }
@@ -65,7 +65,7 @@ func (s *Service) reviseGroup(c *cache, in *api.ModifyReplicationGroupInput, r *
 		return err
 	}
 	if c.Cluster && in.NumCacheClusters != nil {
-		return api.InvalidParameterCombinationException.New("%s is in cluster mode: IncreaseReplicaCount, DecreaseReplicaCount and ModifyReplicationGroupShardConfiguration change its nodes", c.ID)
+		return api.InvalidParameterCombinationException.New("%s is in cluster mode: use IncreaseReplicaCount, DecreaseReplicaCount or ModifyReplicationGroupShardConfiguration to change its nodes", c.ID)
 	}
 	if err := c.changeEngine(in.Engine, r); err != nil {
 		return err
@@ -77,7 +77,7 @@ func (s *Service) reviseGroup(c *cache, in *api.ModifyReplicationGroupInput, r *
 		return err
 	}
 	if g := s.findParameters(c.Parameters); in.CacheParameterGroupName != "" && c.mode() == modeDisabled && g.Values[clusterEnabled] == "yes" {
-		return api.InvalidParameterCombinationException.New("The parameter group %s is for cluster mode, and %s is not in that", c.Parameters, c.ID)
+		return api.InvalidParameterCombinationException.New("Parameter group %s is for cluster mode, but %s is not in cluster mode", c.Parameters, c.ID)
 	}
 	if err := s.setLogs(c, in.LogDeliveryConfigurations); err != nil {
 		return err
@@ -114,7 +114,7 @@ func (c *cache) changeEngine(engine string, r *revision) error {
 		return nil
 	}
 	if strings.EqualFold(engine, engineMemcached) || c.memcached() {
-		return api.InvalidParameterCombinationException.New("A cache of %s cannot become one of %s", c.Engine, engine)
+		return api.InvalidParameterCombinationException.New("Cannot change the engine from %s to %s", c.Engine, engine)
 	}
 	c.Engine = strings.ToLower(engine)
 	v, err := versionOf(c.Engine, r.version)
@@ -148,11 +148,11 @@ func (c *cache) saveFrom(id string) error {
 		return nil
 	}
 	if c.Cluster {
-		return api.InvalidParameterCombinationException.New("SnapshottingClusterId is not for groups in cluster mode")
+		return api.InvalidParameterCombinationException.New("SnapshottingClusterId is not supported in cluster mode")
 	}
 	_, n := c.find(strings.ToLower(id))
 	if n == nil {
-		return api.InvalidParameterValueException.New("%s is no node of %s", id, c.ID)
+		return api.InvalidParameterValueException.New("%s is not a node of %s", id, c.ID)
 	}
 	c.Saver = n.ID
 	return nil
@@ -166,12 +166,12 @@ func (s *Service) choose(c *cache, id string) error {
 	sh, n := c.find(id)
 	switch {
 	case n == nil:
-		return api.InvalidParameterValueException.New("%s is no node of %s", id, c.ID)
+		return api.InvalidParameterValueException.New("%s is not a node of %s", id, c.ID)
 	case id == sh.Primary:
 		return nil
 	case n.Copy != "" && s.silent(sh.node(sh.Primary).Host): // the caller accepts the loss of what it lacks
 	case !n.Synced && !c.Cluster: // whose nodes decide when it can be
-		return api.InvalidParameterCombinationException.New("%s does not have all data yet", id)
+		return api.InvalidParameterCombinationException.New("%s is not in sync yet", id)
 	}
 	c.Wish = &wish{sh.ID, id}
 	return nil
@@ -209,7 +209,7 @@ func (s *Service) revise(c *cache, r *revision, used map[string]usage) error {
 		c.Version = v.told(r.version)
 		if current := s.findParameters(c.Parameters); r.parameters == "" && (current == nil || current.Family != v.family) {
 			if !strings.HasPrefix(c.Parameters, defaultPrefix) {
-				return api.InvalidParameterCombinationException.New("The parameter group %s is not for version %s: name one of family %s", c.Parameters, r.version, v.family)
+				return api.InvalidParameterCombinationException.New("Parameter group %s does not match version %s: specify one of family %s", c.Parameters, r.version, v.family)
 			}
 			c.Parameters = defaultPrefix + v.family
 		}
@@ -244,7 +244,7 @@ func (s *Service) revise(c *cache, r *revision, used map[string]usage) error {
 	case topicActive, topicInactive:
 		c.Silent = strings.EqualFold(r.topicStatus, topicInactive)
 	default:
-		return api.InvalidParameterValueException.New("NotificationTopicStatus is %s or %s, not %q", topicActive, topicInactive, r.topicStatus)
+		return api.InvalidParameterValueException.New("NotificationTopicStatus must be %s or %s, not %q", topicActive, topicInactive, r.topicStatus)
 	}
 	if r.securityGroups != nil {
 		if err := s.checkAccess(r.securityGroups, ""); err != nil {

@@ -18,7 +18,7 @@ import (
 
 func (s *Service) restoreReplicationGroupToPointInTime(_ context.Context, in *api.RestoreReplicationGroupToPointInTimeInput) (*api.RestoreReplicationGroupToPointInTimeOutput, error) {
 	if in.TargetReplicationGroupId == "" {
-		return nil, api.InvalidParameterCombinationException.New("TargetReplicationGroupId is missing: the data goes to a new group, and %s stays as it is", in.ReplicationGroupId)
+		return nil, api.InvalidParameterCombinationException.New("TargetReplicationGroupId is required: the data is restored into a new group, and %s is not changed", in.ReplicationGroupId)
 	}
 	id, err := nameOf("TargetReplicationGroupId", in.TargetReplicationGroupId, 40)
 	if err != nil {
@@ -32,7 +32,7 @@ func (s *Service) restoreReplicationGroupToPointInTime(_ context.Context, in *ap
 		return nil, groupNotFound(in.ReplicationGroupId)
 	}
 	if from.Cluster {
-		return nil, notYet("moments of groups in cluster mode")
+		return nil, notYet("point-in-time restore in cluster mode")
 	}
 	if taken {
 		return nil, groupExists(id)
@@ -42,7 +42,7 @@ func (s *Service) restoreReplicationGroupToPointInTime(_ context.Context, in *ap
 		return nil, err
 	}
 	if err := s.writeMoment(s.ctx, from, dir, in.Time); err != nil {
-		return nil, errors.Join(api.InvalidParameterValueException.New("%s cannot be restored as of %s: %v", from.ID, in.Time.Format(time.RFC3339), err), os.RemoveAll(dir))
+		return nil, errors.Join(api.InvalidParameterValueException.New("Cannot restore %s to %s: %v", from.ID, in.Time.Format(time.RFC3339), err), os.RemoveAll(dir))
 	}
 	g, err := s.copyGroup(from, id, dir, in.Time)
 	if err != nil {

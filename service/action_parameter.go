@@ -19,7 +19,7 @@ import (
 func groupName(name string) (string, error) {
 	lower := strings.ToLower(name)
 	if strings.HasPrefix(lower, defaultPrefix) {
-		return "", api.InvalidParameterValueException.New("Names that begin with %q are those of default groups", defaultPrefix)
+		return "", api.InvalidParameterValueException.New("Names that begin with %q are reserved for default parameter groups", defaultPrefix)
 	}
 	return nameOf("CacheParameterGroupName", name, 255)
 }
@@ -30,7 +30,7 @@ func (s *Service) createCacheParameterGroup(_ context.Context, in *api.CreateCac
 		return nil, err
 	}
 	if newest("", in.CacheParameterGroupFamily) == nil {
-		return nil, api.InvalidParameterValueException.New("CacheParameterGroupFamily %s is not a valid parameter group family; there are %s", in.CacheParameterGroupFamily, strings.Join(families(), ", "))
+		return nil, api.InvalidParameterValueException.New("CacheParameterGroupFamily %s is not a valid parameter group family; valid families: %s", in.CacheParameterGroupFamily, strings.Join(families(), ", "))
 	}
 	tags, err := tagsOf(in.Tags)
 	if err != nil {
@@ -63,7 +63,7 @@ func (s *Service) changeParameters(name string, reserves bool, f func(g *paramet
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if strings.HasPrefix(name, defaultPrefix) && s.findParameters(name) != nil {
-		return api.InvalidCacheParameterGroupStateFault.New("%s is a default group, which cannot be changed: create one of your own", name)
+		return api.InvalidCacheParameterGroupStateFault.New("%s is a default parameter group and cannot be modified: create your own", name)
 	}
 	g, err := s.parameterGroups.change(name, func(g *parameterGroup) error {
 		before := g.Values[clusterEnabled]
@@ -74,7 +74,7 @@ func (s *Service) changeParameters(name string, reserves bool, f func(g *paramet
 			return err
 		}
 		if users := s.withParameters(name); len(users) > 0 {
-			return api.InvalidCacheParameterGroupStateFault.New("%s cannot be changed while the group is used, by %s", clusterEnabled, strings.Join(users, ", "))
+			return api.InvalidCacheParameterGroupStateFault.New("%s cannot be changed while the parameter group is in use by %s", clusterEnabled, strings.Join(users, ", "))
 		}
 		return nil
 	})
@@ -121,7 +121,7 @@ func (s *Service) modifyCacheParameterGroup(_ context.Context, in *api.ModifyCac
 
 func (s *Service) resetCacheParameterGroup(_ context.Context, in *api.ResetCacheParameterGroupInput) (*api.ResetCacheParameterGroupOutput, error) {
 	if !in.ResetAllParameters && len(in.ParameterNameValues) == 0 {
-		return nil, api.InvalidParameterCombinationException.New("Name the parameters, or set ResetAllParameters")
+		return nil, api.InvalidParameterCombinationException.New("Specify the parameters to reset, or set ResetAllParameters")
 	}
 	err := s.changeParameters(in.CacheParameterGroupName, true, func(g *parameterGroup) error {
 		if in.ResetAllParameters {
@@ -148,7 +148,7 @@ func (s *Service) deleteCacheParameterGroup(_ context.Context, in *api.DeleteCac
 	defer s.mu.Unlock()
 	if s.parameterGroups.rows[name] == nil {
 		if s.findParameters(name) != nil {
-			return nil, api.InvalidCacheParameterGroupStateFault.New("%s is a default group, which stays", name)
+			return nil, api.InvalidCacheParameterGroupStateFault.New("%s is a default parameter group and cannot be deleted", name)
 		}
 		return nil, parametersNotFound(name)
 	}
@@ -236,7 +236,7 @@ func (s *Service) describeCacheParameters(_ context.Context, in *api.DescribeCac
 	switch in.Source {
 	case "", sourceUser, sourceSystem, sourceDefault:
 	default:
-		return nil, api.InvalidParameterValueException.New("Source is %s, %s or %s, not %q", sourceUser, sourceSystem, sourceDefault, in.Source)
+		return nil, api.InvalidParameterValueException.New("Source must be %s, %s or %s, not %q", sourceUser, sourceSystem, sourceDefault, in.Source)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -46,11 +46,11 @@ func (s *Service) scalingARN(kind, rest string) string {
 func (s *Service) scaled(resource, name string) (*dimension, string, error) {
 	d := dimensionOf(name)
 	if d == nil {
-		return nil, "", wrongScaling.New("cachesrv scales %s, %s and %s, not %q.", dimensions[0].name, dimensions[1].name, dimensions[2].name, name)
+		return nil, "", wrongScaling.New("ScalableDimension must be %s, %s or %s, not %q.", dimensions[0].name, dimensions[1].name, dimensions[2].name, name)
 	}
 	resource = strings.ToLower(resource)
 	if !strings.HasPrefix(resource, d.kind+"/") {
-		return nil, "", wrongScaling.New("The ResourceId for %s is written %s/name, not %q.", d.name, d.kind, resource)
+		return nil, "", wrongScaling.New("The ResourceId for %s must have the form %s/name, not %q.", d.name, d.kind, resource)
 	}
 	return d, resource, nil
 }
@@ -78,11 +78,11 @@ func (s *Service) registerScalableTarget(_ context.Context, in *autoscaling.Regi
 	c := s.scaledCache(d, resource)
 	switch {
 	case c == nil:
-		return nil, wrongScaling.New("There is no %s.", resource)
+		return nil, wrongScaling.New("%s does not exist.", resource)
 	case d.name == "elasticache:replication-group:NodeGroups" && !c.Cluster:
 		return nil, wrongScaling.New("%s is not in cluster mode, so it has one shard.", resource)
 	case d.kind == "cache-cluster" && !c.memcached():
-		return nil, wrongScaling.New("%s is a single %s. Replicas are made by a replication group.", resource, c.Engine)
+		return nil, wrongScaling.New("%s is a standalone %s cluster. Use a replication group for replicas.", resource, c.Engine)
 	}
 	t := &scalable{Tags: in.Tags, ScalableTarget: autoscaling.ScalableTarget{
 		ServiceNamespace: in.ServiceNamespace, ResourceId: resource, ScalableDimension: d.name, MinCapacity: -1, MaxCapacity: -1, CreationTime: time.Now().UTC(),
@@ -147,7 +147,7 @@ func (s *Service) describeScalableTargets(_ context.Context, in *autoscaling.Des
 func (s *Service) putScalingPolicy(_ context.Context, in *autoscaling.PutScalingPolicyInput) (*autoscaling.PutScalingPolicyOutput, error) {
 	config := in.TargetTrackingScalingPolicyConfiguration
 	if in.PolicyType != "" && in.PolicyType != "TargetTrackingScaling" || config == nil {
-		return nil, wrongScaling.New("Caches have policies of the type TargetTrackingScaling, with a TargetTrackingScalingPolicyConfiguration.")
+		return nil, wrongScaling.New("PolicyType must be TargetTrackingScaling, with a TargetTrackingScalingPolicyConfiguration.")
 	}
 	p := autoscaling.ScalingPolicy{
 		PolicyName: in.PolicyName, ServiceNamespace: in.ServiceNamespace, ResourceId: strings.ToLower(in.ResourceId), ScalableDimension: in.ScalableDimension, PolicyType: "TargetTrackingScaling",
@@ -180,14 +180,14 @@ func checkTracking(t *scalable, c *autoscaling.TargetTrackingScalingPolicyConfig
 	case !(c.TargetValue > 0):
 		return wrongScaling.New("TargetValue must be above 0, not %v.", c.TargetValue)
 	case value(c.ScaleInCooldown, 0) < 0 || value(c.ScaleOutCooldown, 0) < 0:
-		return wrongScaling.New("A cooldown is a number of seconds.")
+		return wrongScaling.New("A cooldown must not be negative.")
 	case (p == nil) == (custom == nil):
-		return wrongScaling.New("A policy has either a PredefinedMetricSpecification or a CustomizedMetricSpecification.")
+		return wrongScaling.New("A policy must have either a PredefinedMetricSpecification or a CustomizedMetricSpecification.")
 	case p != nil && d.metrics[p.PredefinedMetricType].metric == "":
-		return wrongScaling.New("More %s do not lower %s. Predefined metrics for them: %s.", d.unit, p.PredefinedMetricType, strings.Join(slices.Sorted(maps.Keys(d.metrics)), ", "))
+		return wrongScaling.New("Adding %s does not lower %s. Valid predefined metrics: %s.", d.unit, p.PredefinedMetricType, strings.Join(slices.Sorted(maps.Keys(d.metrics)), ", "))
 	}
 	if err := metrics.Check(measured(t, c)); err != nil {
-		return wrongScaling.New("The metric cannot be measured: %v", err)
+		return wrongScaling.New("Invalid metric: %v", err)
 	}
 	return nil
 }
@@ -196,7 +196,7 @@ func (s *Service) deleteScalingPolicy(_ context.Context, in *autoscaling.DeleteS
 	return nil, s.changeTarget(in.ResourceId, in.ScalableDimension, func(t *scalable) error {
 		at := slices.IndexFunc(t.Policies, func(p autoscaling.ScalingPolicy) bool { return p.PolicyName == in.PolicyName })
 		if at < 0 {
-			return noScaling.New("There is no scaling policy %q.", in.PolicyName)
+			return noScaling.New("Scaling policy %q not found.", in.PolicyName)
 		}
 		t.Policies = slices.Delete(t.Policies, at, at+1)
 		return nil
@@ -237,7 +237,7 @@ func (s *Service) putScheduledAction(_ context.Context, in *autoscaling.PutSched
 		}
 		to := a.ScalableTargetAction
 		if to == nil || to.MinCapacity == nil && to.MaxCapacity == nil {
-			return wrongScaling.New("A scheduled action has a ScalableTargetAction with MinCapacity, MaxCapacity or both.")
+			return wrongScaling.New("A scheduled action needs a ScalableTargetAction with MinCapacity, MaxCapacity or both.")
 		}
 		d := dimensionOf(t.ScalableDimension)
 		if err := d.bounds(value(to.MinCapacity, d.least), value(to.MaxCapacity, d.most)); err != nil {
@@ -252,7 +252,7 @@ func (s *Service) deleteScheduledAction(_ context.Context, in *autoscaling.Delet
 	return nil, s.changeTarget(in.ResourceId, in.ScalableDimension, func(t *scalable) error {
 		at := slices.IndexFunc(t.Actions, func(a scheduledAction) bool { return a.ScheduledActionName == in.ScheduledActionName })
 		if at < 0 {
-			return noScaling.New("There is no scheduled action %q.", in.ScheduledActionName)
+			return noScaling.New("Scheduled action %q not found.", in.ScheduledActionName)
 		}
 		t.Actions = slices.Delete(t.Actions, at, at+1)
 		return nil
@@ -306,7 +306,7 @@ func (s *Service) changeScalingTags(arn string, f func(tags map[string]string)) 
 		})
 		return tags, err
 	}
-	return nil, autoscaling.ResourceNotFoundException.New("There is no scalable target %q.", arn)
+	return nil, autoscaling.ResourceNotFoundException.New("Scalable target %q not found.", arn)
 }
 
 func (s *Service) listTagsOfScalable(_ context.Context, in *autoscaling.ListTagsForResourceInput) (*autoscaling.ListTagsForResourceOutput, error) {

@@ -26,7 +26,7 @@ func (s *Service) modifyReplicationGroupShardConfiguration(_ context.Context, in
 		case c.Status != statusAvailable:
 			return busyGroup(c)
 		case in.NodeGroupCount < 1 || in.NodeGroupCount > mostShards:
-			return api.InvalidParameterValueException.New("A group has 1 to %d node groups, not %d", mostShards, in.NodeGroupCount)
+			return api.InvalidParameterValueException.New("A replication group must have 1 to %d node groups, not %d", mostShards, in.NodeGroupCount)
 		case in.NodeGroupCount >= now && len(in.NodeGroupsToRemove)+len(in.NodeGroupsToRetain) > 0:
 			return api.InvalidParameterCombinationException.New("%s has %d node groups: a NodeGroupCount of %d leaves none to remove", c.ID, now, in.NodeGroupCount)
 		}
@@ -51,7 +51,7 @@ func (s *Service) modifyReplicationGroupShardConfiguration(_ context.Context, in
 // moreShards adds shards as large as the first one, in the zones that the caller names for each. They get their slots when they have joined. s.mu is held.
 func (s *Service) moreShards(c *cache, count int, places []api.ReshardingConfiguration) error {
 	if len(places) > count {
-		return api.InvalidParameterCombinationException.New("ReshardingConfiguration has %d node groups, and %d are new", len(places), count)
+		return api.InvalidParameterCombinationException.New("ReshardingConfiguration lists %d node groups, but %d are being added", len(places), count)
 	}
 	nodes := len(c.Shards[0].Nodes)
 	if err := s.room(c.Memory * int64(count*nodes)); err != nil {
@@ -59,7 +59,7 @@ func (s *Service) moreShards(c *cache, count int, places []api.ReshardingConfigu
 	}
 	addresses, err := s.take(count*nodes, c.Port)
 	if err != nil {
-		return api.InsufficientCacheClusterCapacityFault.New("There are no addresses for the nodes: %v", err)
+		return api.InsufficientCacheClusterCapacityFault.New("Cannot allocate addresses for the nodes: %v", err)
 	}
 	var asked []string
 	for _, p := range places {
@@ -90,7 +90,7 @@ func (s *Service) moreShards(c *cache, count int, places []api.ReshardingConfigu
 // dismissShards has those end that the caller names, or all but those.
 func (c *cache) dismissShards(in *api.ModifyReplicationGroupShardConfigurationInput) error {
 	if (len(in.NodeGroupsToRemove) == 0) == (len(in.NodeGroupsToRetain) == 0) {
-		return api.InvalidParameterCombinationException.New("Fewer node groups need either NodeGroupsToRemove or NodeGroupsToRetain")
+		return api.InvalidParameterCombinationException.New("Removing node groups requires either NodeGroupsToRemove or NodeGroupsToRetain")
 	}
 	for _, id := range slices.Concat(in.NodeGroupsToRemove, in.NodeGroupsToRetain) {
 		if c.shard(id) == nil {
@@ -108,7 +108,7 @@ func (c *cache) dismissShards(in *api.ModifyReplicationGroupShardConfigurationIn
 		}
 	}
 	if left != in.NodeGroupCount {
-		return api.InvalidParameterCombinationException.New("NodeGroupCount is %d, and %d would be left", in.NodeGroupCount, left)
+		return api.InvalidParameterCombinationException.New("NodeGroupCount is %d, but %d node groups would remain", in.NodeGroupCount, left)
 	}
 	return nil
 }

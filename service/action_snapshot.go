@@ -28,7 +28,7 @@ func (s *Service) createSnapshot(_ context.Context, in *api.CreateSnapshotInput)
 		return nil, err
 	}
 	if in.ReplicationGroupId == "" && in.CacheClusterId == "" {
-		return nil, api.InvalidParameterCombinationException.New("Name a replication group or a cache cluster")
+		return nil, api.InvalidParameterCombinationException.New("Specify a replication group or a cache cluster")
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -42,7 +42,7 @@ func (s *Service) createSnapshot(_ context.Context, in *api.CreateSnapshotInput)
 			return nil, clusterNotFound(in.CacheClusterId)
 		}
 		if c != nil && of != c {
-			return nil, api.InvalidParameterCombinationException.New("%s is no node of %s", in.CacheClusterId, c.ID)
+			return nil, api.InvalidParameterCombinationException.New("%s is not a node of %s", in.CacheClusterId, c.ID)
 		}
 		c = of
 	}
@@ -77,7 +77,7 @@ func (s *Service) sameKey(c *cache, key string) error {
 	if key == "" || c.AtRest && s.keyFile(&cache{Key: key}) == s.keyFile(c) {
 		return nil
 	}
-	return notYet("a snapshot that is encrypted otherwise than its cache")
+	return notYet("a snapshot with a different encryption key than its cache")
 }
 
 // admit refuses a snapshot that cannot be. s.mu is held.
@@ -129,7 +129,7 @@ func (sh *shard) configuration() *api.NodeGroupConfiguration {
 func (s *Service) describeSnapshots(_ context.Context, in *api.DescribeSnapshotsInput) (*api.DescribeSnapshotsOutput, error) {
 	source, known := map[string]string{"": "", "system": automated, automated: automated, "user": manual, manual: manual}[in.SnapshotSource]
 	if !known {
-		return nil, api.InvalidParameterValueException.New("SnapshotSource is system or user, not %q", in.SnapshotSource)
+		return nil, api.InvalidParameterValueException.New("SnapshotSource must be system or user, not %q", in.SnapshotSource)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -159,7 +159,7 @@ func (s *Service) findSnapshot(name string) (*snapshot, error) {
 		return nil, snapshotNotFound(name)
 	}
 	if r.Status != statusAvailable {
-		return nil, api.InvalidSnapshotStateFault.New("Snapshot %s must be available, and is %s.", name, r.Status)
+		return nil, api.InvalidSnapshotStateFault.New("Snapshot %s must be available, but is %s.", name, r.Status)
 	}
 	return r, nil
 }
@@ -175,10 +175,10 @@ func (s *Service) copySnapshot(ctx context.Context, in *api.CopySnapshotInput) (
 	}
 	if in.TargetBucket != "" {
 		if in.KmsKeyId != "" {
-			return nil, notYet("files in a bucket that are encrypted")
+			return nil, notYet("encrypting snapshots exported to a bucket")
 		}
 		if len(tags) > 0 {
-			return nil, notYet("files in a bucket that have tags")
+			return nil, notYet("tagging snapshots exported to a bucket")
 		}
 		return s.export(ctx, in.SourceSnapshotName, export{in.TargetBucket, name})
 	}
@@ -228,7 +228,7 @@ func (s *Service) inUse(r *snapshot) error {
 		return api.InvalidSnapshotStateFault.New("Snapshot %s has status %s.", r.Name, r.Status)
 	}
 	if slices.ContainsFunc(s.caches(), func(c *cache) bool { return c.From == r.Name }) {
-		return api.InvalidSnapshotStateFault.New("A cache is being made from snapshot %s.", r.Name)
+		return api.InvalidSnapshotStateFault.New("A cache is being restored from snapshot %s.", r.Name)
 	}
 	return nil
 }

@@ -40,7 +40,7 @@ func (s *Service) findSubnetGroup(name string) *subnetGroup {
 // noSubnetGroupToChange is the error for a name that has no record.
 func noSubnetGroupToChange(name string) error {
 	if strings.EqualFold(name, defaultSubnetGroup) {
-		return api.InvalidParameterValueException.New("The subnet group default cannot be changed or deleted: create one of your own.")
+		return api.InvalidParameterValueException.New("The default subnet group cannot be modified or deleted: create your own.")
 	}
 	return subnetGroupNotFound(name)
 }

@@ -27,7 +27,7 @@ func tagsOf(list []api.Tag) (map[string]string, error) {
 	for _, t := range list {
 		switch {
 		case t.Key == "" || utf8.RuneCountInString(t.Key) > longestKey:
-			return nil, api.InvalidParameterValueException.New("The key of a tag has 1 to %d characters: %q", longestKey, t.Key)
+			return nil, api.InvalidParameterValueException.New("A tag key must have 1 to %d characters: %q", longestKey, t.Key)
 		case utf8.RuneCountInString(t.Value) > longestValue:
 			return nil, api.InvalidParameterValueException.New("The value of the tag %s has more than %d characters", t.Key, longestValue)
 		case len(t.Key) >= len(reservedTags) && strings.EqualFold(t.Key[:len(reservedTags)], reservedTags):
@@ -44,7 +44,7 @@ func tagsOf(list []api.Tag) (map[string]string, error) {
 const reservedTags = "aws:"
 
 func tooManyTags() error {
-	return api.TagQuotaPerResourceExceeded.New("A resource has %d tags at most.", mostTags)
+	return api.TagQuotaPerResourceExceeded.New("A resource can have at most %d tags.", mostTags)
 }
 
 func tagsAs(tags map[string]string) []api.Tag {
@@ -59,7 +59,7 @@ func tagsAs(tags map[string]string) []api.Tag {
 func (s *Service) tagged(arn string) (tags map[string]string, put func(map[string]string) error, err error) {
 	parts := strings.Split(arn, ":")
 	if len(parts) != 7 || parts[0] != "arn" || parts[2] != "elasticache" {
-		return nil, nil, api.InvalidARNFault.New("%q is no ARN of this service, as %s is", arn, s.arn("replicationgroup", "shop"))
+		return nil, nil, api.InvalidARNFault.New("%q is not an ARN of this service; example: %s", arn, s.arn("replicationgroup", "shop"))
 	}
 	kind, id := parts[5], strings.ToLower(parts[6])
 	cacheTags := func(c *cache) (map[string]string, func(map[string]string) error, error) {
@@ -88,7 +88,7 @@ func (s *Service) tagged(arn string) (tags map[string]string, put func(map[strin
 		}
 		if s.findParameters(id) != nil {
 			return nil, func(map[string]string) error {
-				return api.InvalidARNFault.New("%s is a default group, which has no tags", id)
+				return api.InvalidARNFault.New("%s is a default group and cannot have tags", id)
 			}, nil
 		}
 		return nil, nil, parametersNotFound(id)
@@ -116,7 +116,7 @@ func (s *Service) tagged(arn string) (tags map[string]string, put func(map[strin
 		}
 		return nil, nil, userGroupNotFound(id)
 	}
-	return nil, nil, api.InvalidARNFault.New("%q names a %s, which has no tags here", arn, kind)
+	return nil, nil, api.InvalidARNFault.New("%q is a %s, which does not support tags", arn, kind)
 }
 
 // retag records other tags for a record that has them.

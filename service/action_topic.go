@@ -76,7 +76,7 @@ func (t *topic) setAttribute(name, value string) error {
 		}
 		t.Attributes[name] = value
 	default:
-		return wrongTopic("AttributeName: topics of cachesrv have a DisplayName, a SignatureVersion of 1 or 2, a Policy in JSON and sample rates of 0 to 100, not a %s of %.100q", name, value)
+		return wrongTopic("AttributeName: topics support DisplayName, SignatureVersion (1 or 2), Policy (JSON) and sample rates (0 to 100), not %s with the value %.100q", name, value)
 	}
 	return nil
 }
@@ -89,7 +89,7 @@ func defaultPolicy(arn string) string {
 
 func (s *Service) createTopic(_ context.Context, in *sns.CreateTopicInput) (*sns.CreateTopicOutput, error) {
 	if !topicName.MatchString(in.Name) {
-		return nil, wrongTopic("Topic Name: up to 240 letters, digits, - and _, not %q", in.Name)
+		return nil, wrongTopic("Topic Name: must have up to 240 letters, digits, - and _, not %q", in.Name)
 	}
 	t := &topic{Name: in.Name, Signature: "1", Tags: map[string]string{}}
 	for name, value := range in.Attributes {
@@ -196,7 +196,7 @@ func (one *subscription) setAttribute(name, value string) error {
 	if value == "" && slices.Contains([]string{"DeliveryPolicy", "FilterPolicy", "RedrivePolicy", "ReplayPolicy", "SubscriptionRoleArn"}, name) {
 		return nil // it turns off what is not there
 	}
-	return wrongTopic("AttributeName: subscriptions of cachesrv have RawMessageDelivery, true or false, and no %s", name)
+	return wrongTopic("AttributeName: subscriptions support only RawMessageDelivery (true or false), not %s", name)
 }
 
 // changeSubscription has f change or remove the one that an ARN names.
@@ -276,17 +276,17 @@ func (s *Service) publishMessage(_ context.Context, in *sns.PublishInput) (*sns.
 	}
 	switch {
 	case in.PhoneNumber != "" || arn == "":
-		return nil, wrongTopic("TopicArn: cachesrv publishes to topics, and to nothing else")
+		return nil, wrongTopic("TopicArn: cachesrv can publish only to topics")
 	case len(in.Message) > messageMost:
-		return nil, wrongTopic("Message too long: it may have %d bytes", messageMost)
+		return nil, wrongTopic("Message too long: the limit is %d bytes", messageMost)
 	case len(in.Subject) > 100 || strings.ContainsFunc(in.Subject, func(r rune) bool { return r < ' ' || r == 0x7f }):
-		return nil, wrongTopic("Subject: up to 100 characters, and no line breaks")
+		return nil, wrongTopic("Subject: must have at most 100 characters and no line breaks")
 	}
 	texts := map[string]string{"default": in.Message}
 	if in.MessageStructure == "json" {
 		clear(texts)
 		if err := json.Unmarshal([]byte(in.Message), &texts); err != nil || texts["default"] == "" {
-			return nil, wrongTopic("Message Structure - the message must be a JSON object of texts, of which one is called default")
+			return nil, wrongTopic("Message Structure - the message must be a JSON object of strings with a \"default\" entry")
 		}
 	}
 	attributes := map[string]subscriber.Attribute{}

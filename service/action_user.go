@@ -75,11 +75,11 @@ func (u *user) namesChannels() bool {
 // hashed gives passwords as they are kept.
 func hashed(passwords []string) (list []string, err error) {
 	if len(passwords) > mostPasswords {
-		return nil, api.InvalidParameterValueException.New("A user has %d passwords at most", mostPasswords)
+		return nil, api.InvalidParameterValueException.New("A user can have at most %d passwords", mostPasswords)
 	}
 	for _, p := range passwords {
 		if !secret(p) {
-			return nil, api.InvalidParameterValueException.New("Passwords length must be between 16-128 characters, all of them printable ASCII and none a blank.")
+			return nil, api.InvalidParameterValueException.New("Passwords length must be between 16-128 characters. Only printable ASCII characters other than space are allowed.")
 		}
 		list = append(list, hash(p))
 	}
@@ -93,7 +93,7 @@ func secretOf(passwords []string, none *bool, mode *api.AuthenticationMode) (lis
 			return nil, false, api.InvalidParameterCombinationException.New("Use AuthenticationMode, or Passwords and NoPasswordRequired, not both")
 		}
 		if mode.Type == "iam" {
-			return nil, false, notYet("logins by IAM")
+			return nil, false, notYet("IAM authentication")
 		}
 		passwords, none = mode.Passwords, new(mode.Type == noPassword)
 	}
@@ -117,7 +117,7 @@ func noPasswords() error {
 // checkUserEngine refuses users of an engine that has none.
 func checkUserEngine(engine string) error {
 	if engine != engineRedis && engine != engineValkey {
-		return api.InvalidParameterValueException.New("Users are for redis and valkey, not for %q", engine)
+		return api.InvalidParameterValueException.New("The engine of a user must be redis or valkey, not %q", engine)
 	}
 	return nil
 }
@@ -128,16 +128,16 @@ func (u *user) check() error {
 		return err
 	}
 	if strings.ContainsRune(u.Access, 0) { // in a selector it would end the rules
-		return api.InvalidParameterValueException.New("An access string has no null characters")
+		return api.InvalidParameterValueException.New("An access string must not contain null characters")
 	}
 	for word := range strings.FieldsSeq(u.Access) {
 		if strings.ContainsRune("><#!", rune(word[0])) || slices.Contains([]string{"nopass", "resetpass", "reset"}, strings.ToLower(word)) {
-			return api.InvalidParameterValueException.New("An access string has no passwords: %s", word[:1]+"…")
+			return api.InvalidParameterValueException.New("An access string must not contain password rules: %s", word[:1]+"…")
 		}
 	}
 	u.Access = strings.Join(strings.Fields(u.Access), " ") // it becomes part of a line
 	if u.Name == serviceUser {
-		return api.InvalidParameterValueException.New("The name %s is the service's own", serviceUser)
+		return api.InvalidParameterValueException.New("The user name %s is reserved for the service", serviceUser)
 	}
 	if err := redis.CheckUser(u.Name, strings.Fields(u.rule())...); err != nil {
 		return api.InvalidParameterValueException.New("Invalid user %s: %v", u.Name, err)
@@ -210,7 +210,7 @@ func (s *Service) modifyUser(_ context.Context, in *api.ModifyUserInput) (*api.M
 	}
 	if u == nil {
 		if id == defaultUser {
-			return nil, api.InvalidParameterValueException.New("The user default cannot be changed: create one with UserName default, and use that")
+			return nil, api.InvalidParameterValueException.New("The default user cannot be modified: create a user with UserName default and use it instead")
 		}
 		return nil, userNotFound(id)
 	}
@@ -236,7 +236,7 @@ func (s *Service) deleteUser(_ context.Context, in *api.DeleteUserInput) (*api.D
 	u := s.users.rows[id]
 	if u == nil {
 		if id == defaultUser {
-			return nil, api.InvalidParameterValueException.New("The user default cannot be deleted")
+			return nil, api.InvalidParameterValueException.New("The default user cannot be deleted")
 		}
 		return nil, userNotFound(id)
 	}
@@ -292,7 +292,7 @@ func passes(u *api.User, filters []api.Filter) bool {
 func (s *Service) describeUsers(_ context.Context, in *api.DescribeUsersInput) (*api.DescribeUsersOutput, error) {
 	for _, f := range in.Filters {
 		if userProperties[propertyOf(f.Name)] == nil {
-			return nil, api.InvalidParameterValueException.New("Users are filtered by %s, not by %q", strings.Join(slices.Sorted(maps.Keys(userProperties)), ", "), f.Name)
+			return nil, api.InvalidParameterValueException.New("The filter name must be one of %s, not %q", strings.Join(slices.Sorted(maps.Keys(userProperties)), ", "), f.Name)
 		}
 	}
 	id := strings.ToLower(in.UserId)

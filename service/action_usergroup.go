@@ -134,7 +134,7 @@ func (s *Service) checkMembers(g *userGroup) error {
 			return userNotFound(id)
 		}
 		if names[u.Name] {
-			return api.DuplicateUserNameFault.New("The group has two users called %s.", u.Name)
+			return api.DuplicateUserNameFault.New("The user group has two users named %s.", u.Name)
 		}
 		names[u.Name] = true
 	}

@@ -25,12 +25,12 @@ type pool struct {
 func newPool(text string) (pool, error) {
 	all, err := netip.ParsePrefix(text)
 	if err != nil || all.Bits() > all.Addr().BitLen()-4 {
-		return pool{}, fmt.Errorf("%q is no range of addresses; want one as 127.10.0.0/16, with 16 addresses or more", text)
+		return pool{}, fmt.Errorf("%q is not a valid address range: expected a CIDR block of at least 16 addresses, such as 127.10.0.0/16", text)
 	}
 	return pool{all: all.Masked(), last: all.Masked().Addr(), offered: map[string]bool{}}, nil
 }
 
-var errNoAddress = errors.New("none is free")
+var errNoAddress = errors.New("no address is free")
 
 // take gives n addresses at which nobody listens on the port. Those that other caches have released come last. s.mu is held.
 func (s *Service) take(n, port int) (list []string, err error) {
@@ -54,7 +54,7 @@ func (s *Service) take(n, port int) (list []string, err error) {
 				continue
 			}
 			if err != nil { // the others will not do either
-				return nil, fmt.Errorf("cannot listen at %s port %d: %w", at, port, errors.Unwrap(err))
+				return nil, fmt.Errorf("cannot listen on %s port %d: %w", at, port, errors.Unwrap(err))
 			}
 			l.Close()
 			list, s.pool.last, s.pool.offered[address] = append(list, address), at, true
@@ -64,7 +64,7 @@ func (s *Service) take(n, port int) (list []string, err error) {
 		for _, address := range list {
 			delete(s.pool.offered, address)
 		}
-		return nil, fmt.Errorf("of the addresses in %s, %w", s.pool.all, errNoAddress)
+		return nil, fmt.Errorf("address range %s: %w", s.pool.all, errNoAddress)
 	}
 	return list, nil
 }

@@ -80,7 +80,7 @@ func (s *Service) reclaimAddresses(c *cache) error {
 		if id == releasedID(c) || !slices.ContainsFunc(slices.Collect(maps.Keys(r.Roles)), func(a string) bool { return holder[a] != nil }) {
 			continue
 		}
-		s.log.Warn("no other address is free: one that a deleted cache or node had is used again", "was", id, "is", releasedID(c))
+		s.log.Warn("no other address is free: reusing the address of a deleted cache or node", "was", id, "is", releasedID(c))
 		left := maps.Clone(r.Roles)
 		maps.DeleteFunc(left, func(address, _ string) bool { return holder[address] != nil })
 		if err := s.putReleased(id, left); err != nil {
@@ -133,6 +133,6 @@ func (s *Service) releaseAddresses(was, is *cache) {
 	}
 	maps.Copy(roles, gone)
 	if err := s.putReleased(releasedID(was), roles); err != nil {
-		s.log.Error("released addresses cannot be reserved, and may be given to another cache", "cache", was.ID, "error", err)
+		s.log.Error("cannot reserve released addresses: they may be assigned to another cache", "cache", was.ID, "error", err)
 	}
 }

@@ -59,7 +59,7 @@ func (a *agent) order(w http.ResponseWriter, r *http.Request) {
 // checkNodeName refuses names that lead out of the directory of nodes.
 func checkNodeName(node string) error {
 	if node == "" || node == "." || node == ".." || filepath.Base(node) != node {
-		return fmt.Errorf("%q is no name of a node", node)
+		return fmt.Errorf("invalid node name %q", node)
 	}
 	return nil
 }
@@ -67,7 +67,7 @@ func checkNodeName(node string) error {
 // path is where a file of the service's directory lies.
 func (a *agent) path(name string) (string, error) {
 	if !filepath.IsLocal(name) {
-		return "", fmt.Errorf("%q is no name of a file", name)
+		return "", fmt.Errorf("invalid file name %q", name)
 	}
 	return filepath.Join(a.here.dir, name), nil
 }
@@ -156,7 +156,7 @@ func (a *agent) obeyAt(o *order, out *outcome) error {
 	case "desk", "listen", "leave":
 		return a.atDesk(o, out)
 	}
-	return fmt.Errorf("unknown order %q: another host runs a newer version", o.Do)
+	return fmt.Errorf("unknown request %q: another host runs a newer version", o.Do)
 }
 
 // obeyFor does something with a certain process, if that is still the node's server.

@@ -42,8 +42,8 @@ func (h *Hosts) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		Rewrite:   rewriteForLeader,
 		Transport: toLeader{h, body},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
-			h.log.Warn("a request cannot be answered", "error", err)
-			http.Error(w, "The host that leads the service cannot be reached: "+err.Error(), http.StatusServiceUnavailable)
+			h.log.Warn("cannot respond to a request", "error", err)
+			http.Error(w, "Cannot reach the leader of the service: "+err.Error(), http.StatusServiceUnavailable)
 		},
 	}).ServeHTTP(w, r)
 }

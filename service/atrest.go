@@ -33,12 +33,12 @@ func (s *Service) keyFile(c *cache) string {
 func (s *Service) prepareKey(c *cache) error {
 	if !c.AtRest {
 		if c.Key != "" {
-			return api.InvalidParameterCombinationException.New("KmsKeyId needs AtRestEncryptionEnabled")
+			return api.InvalidParameterCombinationException.New("KmsKeyId requires AtRestEncryptionEnabled")
 		}
 		return nil
 	}
 	if c.Key != "" && !keyName.MatchString(c.Key) {
-		return api.InvalidKMSKeyFault.New("%q names no key: its end is to be one word", c.Key)
+		return api.InvalidKMSKeyFault.New("%q is not a valid key ID: its last part must have 1 to 128 letters, digits, - and _", c.Key)
 	}
 	path := s.keyFile(c)
 	_, err := os.Stat(path)
@@ -48,7 +48,7 @@ func (s *Service) prepareKey(c *cache) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	s.log.Warn("a key for data at rest was made: keep a copy, since without it the data is lost", "key", path)
+	s.log.Warn("created a key for encryption at rest: back it up, because the data cannot be read without it", "key", path)
 	if err := replacing.File(path, crypt.NewKeyText(), 0o600); err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ func (a *authority) certify(dir string, addresses ...string) (ends time.Time, er
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if err := a.open(); err != nil {
-		return ends, fmt.Errorf("the certificates' authority cannot be used: %w", err)
+		return ends, fmt.Errorf("cannot use the certificate authority: %w", err)
 	}
 	t := template("cachesrv", certLife)
 	if t.NotAfter.After(a.cert.NotAfter) { // of an authority that the operator has brought
@@ -131,7 +131,7 @@ func (a *authority) open() error {
 		return fmt.Errorf("%s: %w", keyPath, err)
 	}
 	if !c.IsCA {
-		return fmt.Errorf("%s is no certificate of an authority", certPath)
+		return fmt.Errorf("%s is not a CA certificate", certPath)
 	}
 	a.cert, a.key = c, k
 	return nil
@@ -149,7 +149,7 @@ func parseKey(der []byte) (crypto.Signer, error) {
 	if signer, is := k.(crypto.Signer); is && err == nil {
 		return signer, nil
 	}
-	return nil, errors.Join(errors.New("it is no private key that can sign"), err)
+	return nil, errors.Join(errors.New("not a private key that can sign"), err)
 }
 
 func template(name string, life time.Duration) *x509.Certificate {
@@ -181,7 +181,7 @@ func readPEM(path string) ([]byte, error) {
 	}
 	block, _ := pem.Decode(text)
 	if block == nil {
-		return nil, fmt.Errorf("%s is no PEM file", path)
+		return nil, fmt.Errorf("%s is not a PEM file", path)
 	}
 	return block.Bytes, nil
 }

@@ -45,7 +45,7 @@ func (s *Service) watchAuthority() {
 			s.log.Info("the certificate authority was replaced: all nodes get new certificates")
 		} else if err.Error() != reported {
 			reported = err.Error()
-			s.log.Error("the certificate authority is not replaced", "file", nextAuthorityFile, "error", err)
+			s.log.Error("cannot replace the certificate authority", "file", nextAuthorityFile, "error", err)
 		}
 	}
 }
@@ -67,7 +67,7 @@ func (s *Service) rotateAuthority() error {
 	case err != nil:
 		return err
 	case !pair.Leaf.IsCA:
-		return errors.New("it is no certificate of an authority")
+		return errors.New("not a CA certificate")
 	case time.Now().After(pair.Leaf.NotAfter) || time.Now().Before(pair.Leaf.NotBefore):
 		return fmt.Errorf("it is valid only from %s to %s", pair.Leaf.NotBefore.Format(time.RFC3339), pair.Leaf.NotAfter.Format(time.RFC3339))
 	}

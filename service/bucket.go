@@ -39,12 +39,12 @@ func (s *Service) bucket(name string) (backup.Store, error) {
 	if filepath.IsAbs(name) {
 		info, err := os.Stat(name)
 		if err != nil || !info.IsDir() {
-			return nil, api.InvalidParameterValueException.New("%s is no directory of this machine", name)
+			return nil, api.InvalidParameterValueException.New("%s is not a local directory", name)
 		}
 		return backup.NewDir(vfs.OS, filepath.Clean(name)), nil
 	}
 	if s.options.Buckets.Endpoint == "" {
-		return nil, api.InvalidParameterValueException.New("There is no bucket %q: the service was started without --s3-endpoint. A directory of this machine does too, by its whole path", name)
+		return nil, api.InvalidParameterValueException.New("Bucket %q is not available: the service was started without --s3-endpoint. You can use the absolute path of a local directory instead", name)
 	}
 	store, err := backup.OpenStore("s3://"+name, s.options.Buckets)
 	if err != nil {
@@ -62,7 +62,7 @@ func (s *Service) export(ctx context.Context, source string, to export) (*api.Co
 		return nil, err
 	}
 	if r.Of.AtRest {
-		return nil, api.InvalidParameterCombinationException.New("%s is encrypted, and nobody else could read it", r.Name)
+		return nil, api.InvalidParameterCombinationException.New("%s is encrypted and cannot be exported: other programs could not read it", r.Name)
 	}
 	store, err := s.bucket(to.Bucket)
 	if err != nil {
@@ -74,7 +74,7 @@ func (s *Service) export(ctx context.Context, source string, to export) (*api.Co
 		there, err := store.Get(ctx, to.file(sh.ID))
 		if err == nil {
 			there.Close()
-			return nil, api.InvalidParameterValueException.New("%s has %s already", to.Bucket, to.file(sh.ID))
+			return nil, api.InvalidParameterValueException.New("%s already contains %s", to.Bucket, to.file(sh.ID))
 		}
 		if !errors.Is(err, fs.ErrNotExist) {
 			return nil, api.InvalidParameterValueException.New("The snapshot cannot be written to %s: %v", to.Bucket, err)
@@ -106,7 +106,7 @@ func (s *Service) goOnExporting(r *snapshot) {
 			return
 		}
 		if err != nil {
-			s.log.Error("a snapshot cannot be exported", "snapshot", r.Name, "to", r.Export.Bucket, "error", err)
+			s.log.Error("cannot export a snapshot", "snapshot", r.Name, "to", r.Export.Bucket, "error", err)
 			s.tell(r.Of, "Snapshot %s was not exported to %s: %v", r.Name, r.Export.Bucket, err)
 		} else {
 			s.tell(r.Of, "Snapshot %s was exported to %s as %s", r.Name, r.Export.Bucket, r.Export.Name)
@@ -115,7 +115,7 @@ func (s *Service) goOnExporting(r *snapshot) {
 			r.Status, r.Export = statusAvailable, nil
 			return nil
 		}); err != nil {
-			s.log.Error("a change cannot be recorded", "error", err)
+			s.log.Error("cannot save a state change", "error", err)
 		}
 		s.changed()
 	})
@@ -164,9 +164,9 @@ func (s *Service) begins(c *cache, arns []string, clustered bool) error {
 	case len(arns) == 0:
 		return nil
 	case c.memcached():
-		return api.InvalidParameterCombinationException.New("SnapshotArns are for redis and valkey")
+		return api.InvalidParameterCombinationException.New("SnapshotArns is supported only for redis and valkey")
 	case len(arns) > 1 && !clustered:
-		return api.InvalidParameterCombinationException.New("%d snapshots are of as many node groups, and need a group in cluster mode", len(arns))
+		return api.InvalidParameterCombinationException.New("%d snapshot files need one node group each, which requires cluster mode", len(arns))
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, bucketPatience)
 	defer cancel()
@@ -187,7 +187,7 @@ func (s *Service) checkFile(ctx context.Context, arn string) error {
 	defer in.Close()
 	head := make([]byte, rdb.MagicBytes)
 	if _, err := io.ReadFull(in, head); err != nil || !rdb.Begins(head) {
-		return api.InvalidParameterValueException.New("%s is no snapshot of a redis", arn)
+		return api.InvalidParameterValueException.New("%s is not an RDB file", arn)
 	}
 	return nil
 }
@@ -201,7 +201,7 @@ func (s *Service) openFile(ctx context.Context, arn string) (io.ReadCloser, erro
 	if !filepath.IsAbs(path) {
 		var is bool
 		if bucket, name, is = strings.Cut(path, "/"); !is || path == arn {
-			return nil, api.InvalidParameterValueException.New("%q names no snapshot, as %sbucket/name.rdb does, or the whole path of a file", arn, bucketARN)
+			return nil, api.InvalidParameterValueException.New("Invalid snapshot location %q: expected %sbucket/name.rdb or an absolute file path", arn, bucketARN)
 		}
 	}
 	store, err := s.bucket(bucket)

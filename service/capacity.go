@@ -130,9 +130,9 @@ func (c *cache) checkFits(limit int64, measured map[string]usage) error {
 			if c.Group {
 				fault = api.InvalidReplicationGroupStateFault
 			}
-			return fault.New("Cannot check that the data of %s fits into less memory: node %s does not answer. Try again later.", c.ID, sh.Primary)
+			return fault.New("Cannot check that the data of %s fits into less memory: node %s does not respond. Try again later.", c.ID, sh.Primary)
 		case u.used > limit:
-			return api.InvalidParameterCombinationException.New("Node %s holds %s, which do not fit into the %s that %s has for data with parameter group %s",
+			return api.InvalidParameterCombinationException.New("Node %s holds %s, which exceeds the %s that %s has for data with parameter group %s",
 				sh.Primary, mib(u.used), mib(limit), c.NodeType, c.Parameters)
 		}
 	}
@@ -195,7 +195,7 @@ func (c *cache) losesShards() bool {
 // checkMigration refuses data of another server that a group has no room for. s.mu is held.
 func (s *Service) checkMigration(c *cache, bytes int64) error {
 	if limit := s.maxMemory(c); bytes > limit {
-		return api.InvalidParameterCombinationException.New("The source holds %s, which do not fit into the %s that %s has for data: choose a larger node type for %s first",
+		return api.InvalidParameterCombinationException.New("The source holds %s, which exceeds the %s that %s has for data: choose a larger node type for %s first",
 			mib(bytes), mib(limit), c.NodeType, c.ID)
 	}
 	return nil
@@ -235,7 +235,7 @@ func (k *keeper) restoreFits(c *cache) bool {
 // reject fails a new cache for good. Its servers are removed, so that no client finds a part of the data.
 func (k *keeper) reject(c *cache, why string) {
 	if k.changeIf(func() bool { return k.s.tableOf(k.group).rows[k.id].Status != statusDeleting }, func(c *cache) { c.Status, c.Rejected = statusFailed, true }) != nil {
-		k.log.Error("the cache cannot be restored", "reason", why)
+		k.log.Error("cannot restore the cache", "reason", why)
 		k.s.tell(c, "%s cannot be restored: %s", c.title(), why)
 	}
 }

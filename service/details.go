@@ -44,10 +44,10 @@ func clusterDetails(in *api.CreateCacheClusterInput) *details {
 // setDetails checks the details of a new cache and writes them into its record. s.mu is held.
 func (s *Service) setDetails(c *cache, d *details) error {
 	if d.nodeType == "" {
-		return api.InvalidParameterCombinationException.New("CacheNodeType is missing, as in cache.t4g.micro")
+		return api.InvalidParameterCombinationException.New("CacheNodeType is required, for example cache.t4g.micro")
 	}
 	if c.Port < 1 || c.Port > 65535 {
-		return api.InvalidParameterValueException.New("%d is no port", c.Port)
+		return api.InvalidParameterValueException.New("%d is not a valid port", c.Port)
 	}
 	v, err := versionOf(c.Engine, d.version)
 	if err != nil {
@@ -88,7 +88,7 @@ func (s *Service) from(c *cache, name string, d *details) error {
 		return err
 	}
 	if len(r.Of.Shards) > 1 && !c.Cluster {
-		return api.InvalidParameterCombinationException.New("Snapshot %s has %d node groups, and needs a group in cluster mode", r.Name, len(r.Of.Shards))
+		return api.InvalidParameterCombinationException.New("Snapshot %s has %d node groups and requires cluster mode", r.Name, len(r.Of.Shards))
 	}
 	if r.Of.AtRest {
 		if c.AtRest = true; c.Key == "" {

@@ -27,7 +27,7 @@ type predefined struct{ metric, role string }
 
 var dimensions = []dimension{
 	{
-		name: "elasticache:replication-group:Replicas", kind: "replication-group", unit: "replicas of each shard", least: 1, most: mostReplicas,
+		name: "elasticache:replication-group:Replicas", kind: "replication-group", unit: "replicas per shard", least: 1, most: mostReplicas,
 		metrics: map[string]predefined{"ElastiCacheReplicaEngineCPUUtilization": {"EngineCPUUtilization", "Replica"}},
 		count:   func(c *cache) int { return len(c.Shards[0].Nodes) - 1 },
 		resize:  (*Service).scaleReplicas,
@@ -62,7 +62,7 @@ func dimensionOf(name string) *dimension {
 
 func (d *dimension) bounds(least, most int) error {
 	if least < d.least || most > d.most || least > most {
-		return wrongScaling.New("MinCapacity and MaxCapacity must be given, and lie between %d and %d %s: %d and %d do not.", d.least, d.most, d.unit, least, most)
+		return wrongScaling.New("MinCapacity and MaxCapacity are required and must be between %d and %d %s, not %d and %d.", d.least, d.most, d.unit, least, most)
 	}
 	return nil
 }

@@ -29,7 +29,7 @@ func (k *keeper) forget(c *cache) {
 func (k *keeper) remove(m *member) bool {
 	if m.dir != k.s.nodeDir(m.id) { // what has not reached its host
 		if err := os.RemoveAll(m.dir); err != nil {
-			m.log.Error("files for the node cannot be removed", "error", err)
+			m.log.Error("cannot remove the node's staged files", "error", err)
 			return false
 		}
 	}
@@ -46,7 +46,7 @@ func (k *keeper) remove(m *member) bool {
 	}
 	if err := m.on.drop(m.id); err != nil { // it ends a server too that nobody here has heard of yet
 		if !errors.Is(err, errNoAnswer) {
-			m.log.Error("the node's directory cannot be removed", "error", err)
+			m.log.Error("cannot remove the node's directory", "error", err)
 		}
 		return false
 	}
@@ -73,14 +73,14 @@ func (k *keeper) dissolve(c *cache) bool {
 		}
 	}
 	if err := errors.Join(os.RemoveAll(c.Data), os.RemoveAll(k.s.prepared(c))); err != nil {
-		k.log.Error("prepared data cannot be removed", "error", err)
+		k.log.Error("cannot remove staged data", "error", err)
 		return false
 	}
 	k.free(c)
 	k.s.mu.Lock()
 	defer k.s.mu.Unlock()
 	if err := k.s.drop(c); err != nil {
-		k.log.Error("the cache cannot be removed from the record", "error", err)
+		k.log.Error("cannot remove the cache's record", "error", err)
 		return false
 	}
 	k.s.tell(c, "%s deleted", c.title())
@@ -121,8 +121,8 @@ func (k *keeper) lastSave(c *cache) bool {
 
 // keepAfterAll cancels the deletion of a cache whose final snapshot has failed.
 func (k *keeper) keepAfterAll(c *cache, why error) {
-	k.log.Error("the final snapshot cannot be made: the cache stays", "error", why)
-	k.s.tell(c, "%s was not deleted, as its final snapshot %s failed: %v", c.title(), c.FinalSnapshot, why)
+	k.log.Error("the final snapshot failed: the cache is not deleted", "error", why)
+	k.s.tell(c, "%s was not deleted, because its final snapshot %s failed: %v", c.title(), c.FinalSnapshot, why)
 	withoutRetained := func() bool {
 		retained := k.s.clusters.rows[c.Retained]
 		return retained == nil || k.s.drop(retained) == nil

@@ -130,8 +130,8 @@ func (k *keeper) reportOutage(c *cache, sh *shard, first *member) {
 	if !c.failsOver() {
 		why = "automatic failover is disabled"
 	}
-	k.log.Error("the shard has no primary: its host does not answer, and "+why, "primary", first.id)
-	k.s.tell(c, "Node group %s has no primary: the host of %s does not answer, and %s. A replica is promoted after %s, or at once by "+
+	k.log.Error("the shard has no primary: its host does not respond, and "+why, "primary", first.id)
+	k.s.tell(c, "Node group %s has no primary: the host of %s does not respond, and %s. A replica is promoted after %s, or immediately by "+
 		"ModifyReplicationGroup with PrimaryClusterId %s", sh.ID, first.id, why, k.s.options.ReplaceAfter, sh.Nodes[at].ID)
 }
 

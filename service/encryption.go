@@ -21,9 +21,9 @@ func (c *cache) encryptionMode() string {
 func (c *cache) chooseMode(mode string) error {
 	switch {
 	case mode != modePreferred && mode != modeRequired:
-		return api.InvalidParameterValueException.New("TransitEncryptionMode is %s or %s, not %q", modePreferred, modeRequired, mode)
+		return api.InvalidParameterValueException.New("TransitEncryptionMode must be %s or %s, not %q", modePreferred, modeRequired, mode)
 	case !c.TLS:
-		return api.InvalidParameterCombinationException.New("TransitEncryptionMode needs TransitEncryptionEnabled")
+		return api.InvalidParameterCombinationException.New("TransitEncryptionMode requires TransitEncryptionEnabled")
 	}
 	c.Clear = mode == modePreferred
 	return nil
@@ -40,13 +40,13 @@ func (c *cache) changeEncryption(on *bool, mode string) error {
 	}
 	switch {
 	case c.TLS && !was.TLS && !c.Clear:
-		return api.InvalidParameterCombinationException.New("Clients of %s do without encryption: set TransitEncryptionMode to %s first, and to %s when all of them have changed over", c.ID, modePreferred, modeRequired)
+		return api.InvalidParameterCombinationException.New("Clients of %s connect without TLS: set TransitEncryptionMode to %s first, and to %s once all clients use TLS", c.ID, modePreferred, modeRequired)
 	case c.TLS || !was.TLS:
 		return nil
 	case !was.Clear:
-		return api.InvalidParameterCombinationException.New("Clients of %s have to encrypt: set TransitEncryptionMode to %s first, and switch encryption off when all of them have changed over", c.ID, modePreferred)
+		return api.InvalidParameterCombinationException.New("Clients of %s must use TLS: set TransitEncryptionMode to %s first, and disable encryption once no client uses TLS", c.ID, modePreferred)
 	case len(c.Tokens) > 0 || len(c.Users) > 0:
-		return api.InvalidParameterCombinationException.New("An AuthToken and user groups need encryption in transit: take them away first")
+		return api.InvalidParameterCombinationException.New("An AuthToken and user groups require encryption in transit: remove them first")
 	}
 	c.Clear = false
 	return nil

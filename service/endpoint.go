@@ -60,7 +60,7 @@ func (k *keeper) handOut(c *cache) (done bool) {
 				continue
 			}
 			if err != nil {
-				m.log.Error("the server does not give an address back: it is killed", "address", address, "error", err)
+				m.log.Error("the server did not release an address: killing it", "address", address, "error", err)
 				m.process.Kill()
 				m.gone()
 				return false
@@ -76,7 +76,7 @@ func (k *keeper) handOut(c *cache) (done bool) {
 			err := m.desk.Listen(address)
 			if err != nil {
 				if !errors.Is(err, errNotOpen) {
-					m.log.Error("the server does not listen at an address", "address", address, "error", err)
+					m.log.Error("the server cannot listen on an address", "address", address, "error", err)
 				}
 				done = false
 				continue

@@ -24,7 +24,7 @@ func (e event) When() time.Time { return e.Time }
 
 func (s *Service) report(kind, id, format string, values ...any) {
 	if err := s.events.Add(event{time.Now().UTC(), kind, id, fmt.Sprintf(format, values...)}); err != nil {
-		s.log.Warn("an event cannot be recorded", "error", err)
+		s.log.Warn("cannot record an event", "error", err)
 	}
 }
 

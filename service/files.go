@@ -67,7 +67,7 @@ func (h *Hosts) writeFiles() error {
 			return err
 		}
 		if !filepath.IsLocal(name) {
-			return fmt.Errorf("%q is no file of the service's directory", name)
+			return fmt.Errorf("%q is not a file in the service's directory", name)
 		}
 		path := filepath.Join(h.o.Dir, name)
 		if old, err := os.ReadFile(path); err == nil && string(old) == text {

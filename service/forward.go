@@ -69,7 +69,7 @@ func (f *forwards) run() {
 			return
 		case <-f.h.news:
 			if err := f.h.writeFiles(); err != nil {
-				f.h.log.Error("files that all hosts have cannot be written", "error", err)
+				f.h.log.Error("cannot write the files shared by all hosts", "error", err)
 			}
 		case <-again:
 		}
@@ -201,7 +201,7 @@ func (f *forwards) admit() bool {
 	if f.conns >= mostForwarded {
 		if !f.full {
 			f.full = true
-			f.h.log.Warn("connections to caches on other hosts are refused", "there are", f.conns)
+			f.h.log.Warn("too many forwarded connections: refusing connections to caches on other hosts", "there are", f.conns)
 		}
 		return false
 	}

@@ -93,7 +93,7 @@ func (f *forwards) caches(a *agreed) (list []*cache) {
 			if !bytes.Equal(d.text, text) {
 				d = decoded{text, &cache{}}
 				if err := json.Unmarshal(text, d.c); err != nil {
-					f.h.log.Error("a record cannot be read", "record", name, "error", err)
+					f.h.log.Error("cannot read a record", "record", name, "error", err)
 					continue
 				}
 			}
@@ -115,7 +115,7 @@ func readTable[R any](f *forwards, a *agreed, table string) map[string]*R {
 	for id, text := range a.Rows[table] {
 		rows[id] = new(R)
 		if err := json.Unmarshal(text, rows[id]); err != nil {
-			f.h.log.Error("a record cannot be read", "record", table+"/"+id, "error", err)
+			f.h.log.Error("cannot read a record", "record", table+"/"+id, "error", err)
 		}
 	}
 	return rows

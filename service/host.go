@@ -84,7 +84,7 @@ func (s *Service) recordHost(id string, what host) error {
 		if err := s.hosts.put(id, &what); err != nil {
 			return err
 		}
-		s.log.Info("a host takes part in the service", "address", what.Address, "zone", what.Zone, "memory", gib(what.Memory))
+		s.log.Info("a host joined the service", "address", what.Address, "zone", what.Zone, "memory", gib(what.Memory))
 	}
 	var zones []string
 	for _, one := range s.hosts.rows {

@@ -69,7 +69,7 @@ func placeOfHost(o *Options, at HostOptions) (HostOptions, error) {
 		}
 		for _, kind := range []string{"groups", "clusters"} {
 			if list, _ := filepath.Glob(filepath.Join(o.Dir, kind, "*"+recordSuffix)); len(list) > 0 {
-				return at, fmt.Errorf("%s has caches of its own: a host joins others with an empty directory", o.Dir)
+				return at, fmt.Errorf("%s already contains caches: a host must join with an empty directory", o.Dir)
 			}
 		}
 	case err != nil:
@@ -93,10 +93,10 @@ func placeOfHost(o *Options, at HostOptions) (HostOptions, error) {
 		}
 	}
 	if !strings.HasPrefix(at.Zone, o.Region) {
-		return at, fmt.Errorf("%s is no zone of %s, as %sa is", at.Zone, o.Region, o.Region)
+		return at, fmt.Errorf("%s is not an availability zone of %s; example: %sa", at.Zone, o.Region, o.Region)
 	}
 	if _, err := netip.ParseAddrPort(at.Address); err != nil {
-		return at, fmt.Errorf("%q is not where other hosts reach this one, as 10.0.0.1 and 10.0.0.1:%d are", at.Address, DefaultHostPort)
+		return at, fmt.Errorf("%q is not an address at which other hosts can reach this one; examples: 10.0.0.1, 10.0.0.1:%d", at.Address, DefaultHostPort)
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return at, err
@@ -116,11 +116,11 @@ func hostSecret(dir string, first bool) (string, error) {
 		err = replacing.File(path, string(text), 0o600)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("%s is missing: copy it from the directory of the first host, as hosts know each other by it", path)
+		return "", fmt.Errorf("%s is missing: copy it from the first host's directory, because hosts authenticate each other with it", path)
 	}
 	secret := strings.TrimSpace(string(text))
 	if err == nil && len(secret) < 16 {
-		err = fmt.Errorf("%s has no secret of 16 characters or more", path)
+		err = fmt.Errorf("%s must contain a secret of at least 16 characters", path)
 	}
 	return secret, err
 }

@@ -100,7 +100,7 @@ func OpenHosts(o Options, at HostOptions, serve func(*Service) http.Handler) (h 
 		}
 		var network *net.OpError
 		if errors.As(err, &network) {
-			err = fmt.Errorf("%s cannot be opened for the other hosts: %w", at.Address, network.Err)
+			err = fmt.Errorf("cannot listen on %s for other hosts: %w", at.Address, network.Err)
 		}
 		return nil, err
 	}
@@ -180,7 +180,7 @@ func (h *Hosts) lead() {
 		}
 		if r == nil && leads {
 			if err := h.begin(); err != nil {
-				h.log.Error("this host cannot take over the service, and tries again", "error", err)
+				h.log.Error("this host cannot become the leader of the service: retrying", "error", err)
 				h.pause(time.Second)
 			}
 		}
@@ -200,7 +200,7 @@ func (h *Hosts) clearOut() {
 			err = errors.Join(err, os.RemoveAll(dir))
 		}
 		if err != nil {
-			h.log.Warn("data that was prepared for new caches cannot be removed", "error", err)
+			h.log.Warn("cannot remove data staged for new caches", "error", err)
 		}
 	})
 }
@@ -238,7 +238,7 @@ func (h *Hosts) begin() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.reign, h.answer = r, answer
-	h.log.Info("this host leads the service", "address", h.at.Address)
+	h.log.Info("this host is now the leader of the service", "address", h.at.Address)
 	return nil
 }
 
@@ -249,7 +249,7 @@ func (h *Hosts) end() {
 	h.reign, h.answer = nil, nil
 	h.mu.Unlock()
 	if r != nil {
-		h.log.Info("this host does not lead the service any more")
+		h.log.Info("this host is no longer the leader of the service")
 		r.service.halt() // first: what fails from now on is for the next service to do
 		r.stop()         // nobody waits for other hosts any more
 		r.service.Close()

@@ -43,10 +43,10 @@ func (h *Hosts) watchSecret() {
 		switch {
 		case err != nil && err.Error() != reported:
 			reported = err.Error()
-			h.log.Error("this host keeps its secret", "error", err)
+			h.log.Error("cannot load the new secret: keeping the current one", "error", err)
 		case err == nil:
 			if reported = ""; *h.secret.Swap(&secret) != secret {
-				h.log.Info("this host has a new secret")
+				h.log.Info("loaded a new secret")
 			}
 		}
 	}
@@ -111,7 +111,7 @@ func (s *Service) adopt(host, id string) bool {
 			n.Host, n.Zone = host, is.Zone
 			return nil
 		})
-		s.log.Info("a host that has joined again keeps its node", "address", is.Address, "node", id, "error", err)
+		s.log.Info("a host that rejoined keeps its node", "address", is.Address, "node", id, "error", err)
 		return true
 	}
 	return false

@@ -26,7 +26,7 @@ func (k *keeper) form(c *cache) {
 			words = append(words, strconv.Itoa(first), strconv.Itoa(last))
 		}
 		if err := k.members[sh.Primary].command(words...); err != nil && !strings.Contains(err.Error(), "already busy") { // it has them
-			k.log.Debug("a server does not take its slots yet", "node", sh.Primary, "error", err)
+			k.log.Debug("cannot assign slots to a server: retrying", "node", sh.Primary, "error", err)
 			return
 		}
 	}
@@ -48,7 +48,7 @@ func (k *keeper) form(c *cache) {
 			})
 			return
 		}
-		k.log.Error("the servers do not become a cluster, and begin anew", "error", err)
+		k.log.Error("the servers failed to form a cluster: starting over", "error", err)
 		k.beginAnew()
 	}, words...)
 }
@@ -120,7 +120,7 @@ func (k *keeper) join(c *cache, sh *shard, n *node, known string) {
 			return // the next service goes on
 		}
 		if err != nil {
-			k.log.Error("a node does not join the cluster yet", "node", n.ID, "error", err)
+			k.log.Error("cannot add a node to the cluster: retrying", "node", n.ID, "error", err)
 			view := k.view(c)
 			if line := lineAt(view, c.at(n.Address)); !strings.Contains(line, "master") || leadsNothing(line) {
 				if view != "" {

@@ -133,7 +133,7 @@ func (k *keeper) changeIf(right func() bool, f func(c *cache)) *cache {
 		return nil
 	})
 	if err != nil {
-		k.log.Error("a change cannot be recorded", "error", err)
+		k.log.Error("cannot save a state change", "error", err)
 		return nil
 	}
 	return c
@@ -218,12 +218,12 @@ func (k *keeper) finish(c *cache) {
 		c.Fresh, c.From, c.Files, c.Moment, c.Strings, c.Data, c.DataOn = false, "", nil, nil, nil, "", ""
 		return nil
 	}); err != nil {
-		k.log.Error("a change cannot be recorded", "error", err)
+		k.log.Error("cannot save a state change", "error", err)
 		return
 	}
 	if c.Data != "" {
 		if err := os.RemoveAll(c.Data); err != nil { // the servers have it
-			k.log.Warn("prepared data cannot be removed", "error", err)
+			k.log.Warn("cannot remove staged data", "error", err)
 		}
 	}
 	for _, text := range c.Changes {
@@ -262,13 +262,13 @@ func (k *keeper) look(c *cache) {
 	k.mark()
 	for _, m := range k.members {
 		if m.away && !m.missed {
-			k.s.tellNode(c, m.id, "The host of cache node %s does not answer", m.id)
+			k.s.tellNode(c, m.id, "The host of cache node %s does not respond", m.id)
 		}
 		if m.missed = m.away; m.back { // it may not have heard of other settings
 			m.back, k.told = false, told{}
 		}
 		if m.hung() {
-			m.log.Error("the server does not answer: it is killed", "pid", m.process.PID)
+			m.log.Error("the server does not respond: killing it", "pid", m.process.PID)
 			m.process.Kill()
 			m.gone()
 		}

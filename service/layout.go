@@ -33,15 +33,15 @@ func layoutOf(in *api.CreateReplicationGroupInput, cluster bool) (*layout, error
 	l.cluster = l.shards > 1 || in.ClusterMode == modeEnabled || in.ClusterMode != modeCompatible && cluster
 	switch {
 	case configured > 0 && configured != l.shards:
-		return nil, api.InvalidParameterCombinationException.New("NumNodeGroups is %d, and NodeGroupConfiguration has %d groups", l.shards, configured)
+		return nil, api.InvalidParameterCombinationException.New("NumNodeGroups is %d, but NodeGroupConfiguration has %d groups", l.shards, configured)
 	case in.NumCacheClusters != nil && (in.ReplicasPerNodeGroup != nil || configured > 0 || l.shards > 1):
 		return nil, api.InvalidParameterCombinationException.New("Use NumCacheClusters, or NumNodeGroups and ReplicasPerNodeGroup, not both")
 	case l.shards < 1 || l.shards > mostShards:
-		return nil, api.InvalidParameterValueException.New("A group has 1 to %d node groups, not %d", mostShards, l.shards)
+		return nil, api.InvalidParameterValueException.New("A replication group must have 1 to %d node groups, not %d", mostShards, l.shards)
 	case l.shards > 1 && len(in.PreferredCacheClusterAZs) > 0:
 		return nil, api.InvalidParameterCombinationException.New("PreferredCacheClusterAZs can only be specified for one node group.")
 	case l.cluster && in.ClusterMode == modeDisabled:
-		return nil, api.InvalidParameterCombinationException.New("ClusterMode is disabled, and several node groups or the parameter group ask for it")
+		return nil, api.InvalidParameterCombinationException.New("ClusterMode is disabled, but multiple node groups or the parameter group require cluster mode")
 	}
 	l.replicas, l.slots, l.zones = make([]int, l.shards), make([]string, l.shards), make([][]string, l.shards)
 	for i := range l.shards {
@@ -57,10 +57,10 @@ func layoutOf(in *api.CreateReplicationGroupInput, cluster bool) (*layout, error
 	}
 	for i, count := range l.replicas {
 		if count < 0 || count > mostReplicas {
-			return nil, api.InvalidParameterValueException.New("A node group has a primary and up to %d replicas, not %d nodes", mostReplicas, count+1)
+			return nil, api.InvalidParameterValueException.New("A node group must have a primary and up to %d replicas, not %d nodes", mostReplicas, count+1)
 		}
 		if len(l.zones[i]) > count+1 {
-			return nil, api.InvalidParameterCombinationException.New("%d zones are named for %d nodes", len(l.zones[i]), count+1)
+			return nil, api.InvalidParameterCombinationException.New("%d availability zones are specified for %d nodes", len(l.zones[i]), count+1)
 		}
 	}
 	return l, eachSlotOnce(l.slots)

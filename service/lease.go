@@ -49,9 +49,9 @@ func (h *Hosts) renew(newID bool) {
 			was = is
 			if is {
 				met()
-				h.log.Info("this host has its part in the service")
+				h.log.Info("this host has a lease from the leader")
 			} else {
-				h.log.Warn("the host that leads the service does not answer: in a few seconds others may take over this one's primaries", "error", err)
+				h.log.Warn("the leader of the service does not respond: this host's primaries may fail over in a few seconds", "error", err)
 			}
 		}
 		select {
@@ -81,7 +81,7 @@ func (h *Hosts) depose(primaries []string) error {
 			continue
 		}
 		if err := h.fence(node); err != nil {
-			h.log.Warn("this server may have been a primary before the host was away, and is ended", "node", node, "error", err)
+			h.log.Warn("stopping a server that may have been a primary before the host was disconnected", "node", node, "error", err)
 			p.Kill()
 		}
 	}
@@ -102,7 +102,7 @@ func (h *Hosts) fence(node string) error {
 			}
 		}
 	}
-	return errors.New("no cache has this node")
+	return errors.New("the node belongs to no cache")
 }
 
 func fenceNode(on machine, c *cache, n *node) error {
@@ -112,7 +112,7 @@ func fenceNode(on machine, c *cache, n *node) error {
 		return err
 	}
 	if c.memcached() {
-		return errors.New("a memcached accepts writes as a replica too")
+		return errors.New("a Memcached replica also accepts writes")
 	}
 	return m.command("REPLICAOF", n.Address, portOf(c))
 }
@@ -123,7 +123,7 @@ type renewal struct {
 	Host host
 }
 
-var errNotLeading = errors.New("no host leads the service at the moment")
+var errNotLeading = errors.New("the service currently has no leader")
 
 // askLease gives the nodes of this host that are primaries.
 func (h *Hosts) askLease(self *renewal) (primaries []string, err error) {

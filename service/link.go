@@ -85,7 +85,7 @@ func (l *link) line() (string, error) {
 		return "", err
 	}
 	if line = strings.TrimRight(line, "\r\n"); line == "" {
-		return "", errors.New("the server answered nothing")
+		return "", errors.New("empty reply from the server")
 	}
 	return line, nil
 }
@@ -94,7 +94,7 @@ func (l *link) line() (string, error) {
 func (s *Service) dialNode(c *cache, id string, patience time.Duration) (*link, error) {
 	_, n := c.find(id)
 	if n == nil {
-		return nil, fmt.Errorf("%s has no node %s any more", c.ID, id)
+		return nil, fmt.Errorf("%s no longer has a node %s", c.ID, id)
 	}
 	l, err := dialServer(s.machineOf(n.Host), id)
 	if err != nil {

@@ -128,7 +128,7 @@ func (h *localHost) nodes() (list []string, err error) {
 
 func (h *localHost) lose(node string) error {
 	from, to := h.nodeDir(node), filepath.Join(h.dir, "lost", node+time.Now().UTC().Format("-20060102T150405"))
-	h.log.Warn("no cache has this node here: its server is ended, and its data moved aside", "node", node, "to", to)
+	h.log.Warn("the node is not assigned to this host: stopping its server and moving its data to lost/", "node", node, "to", to)
 	if err := h.stop(node); err != nil {
 		return err
 	}
@@ -151,7 +151,7 @@ func (h *localHost) drop(node string) error {
 func (h *localHost) stop(node string) error {
 	p, err := h.find(node)
 	if p != nil {
-		h.log.Info("a server that no cache has here is ended", "node", node, "pid", p.PID)
+		h.log.Info("stopping a server that is not assigned to this host", "node", node, "pid", p.PID)
 		p.Stop(stopPatience)
 	}
 	return err
@@ -180,7 +180,7 @@ type endpoints struct {
 	refused map[string]bool // which has been logged
 }
 
-var errNotOpen = errors.New("the address cannot be opened, and is tried again")
+var errNotOpen = errors.New("cannot listen on the address: retrying")
 
 // at gives the socket of an address. It is the endpoints' to close.
 func (e *endpoints) at(address string) (*os.File, error) {
@@ -201,7 +201,7 @@ func (e *endpoints) at(address string) (*os.File, error) {
 	}
 	if !e.refused[address] {
 		e.refused[address] = true
-		e.log.Error("an endpoint cannot be opened, and is tried again", "address", address, "error", errors.Unwrap(err))
+		e.log.Error("cannot open an endpoint: retrying", "address", address, "error", errors.Unwrap(err))
 	}
 	return nil, errNotOpen
 }

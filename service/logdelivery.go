@@ -41,21 +41,21 @@ var logGroup = regexp.MustCompile(`^[A-Za-z0-9_./#-]{1,512}$`)
 func (s *Service) setLogs(c *cache, wanted []api.LogDeliveryConfigurationRequest) error {
 	for _, w := range wanted {
 		if c.memcached() {
-			return api.InvalidParameterCombinationException.New("Logs are delivered of redis and valkey only")
+			return api.InvalidParameterCombinationException.New("Log delivery is supported only for redis and valkey")
 		}
 		if w.LogType == "" {
-			return api.InvalidParameterValueException.New("LogType is missing: slow-log or engine-log")
+			return api.InvalidParameterValueException.New("LogType is required: slow-log or engine-log")
 		}
 		d := delivery{Log: w.LogType, JSON: w.LogFormat == "json"}
 		if value(w.Enabled, true) {
 			if w.DestinationType != "cloudwatch-logs" {
-				return api.InvalidParameterValueException.New("This service delivers logs to cloudwatch-logs alone, whose groups are directories in %s; there is no %q", s.logDir(""), w.DestinationType)
+				return api.InvalidParameterValueException.New("The only supported destination is cloudwatch-logs, whose log groups are directories in %s; %q is not supported", s.logDir(""), w.DestinationType)
 			}
 			if w.DestinationDetails != nil && w.DestinationDetails.CloudWatchLogsDetails != nil {
 				d.Group = w.DestinationDetails.CloudWatchLogsDetails.LogGroup
 			}
 			if !logGroup.MatchString(d.Group) || slices.Contains(strings.Split(d.Group, "/"), "..") {
-				return api.InvalidParameterValueException.New("%q is no name of a log group", d.Group)
+				return api.InvalidParameterValueException.New("%q is not a valid log group name", d.Group)
 			}
 		}
 		c.Logs = slices.DeleteFunc(c.Logs, func(old delivery) bool { return old.Log == d.Log })
@@ -125,7 +125,7 @@ func (s *Service) deliverLogs() {
 		s.mu.Lock()
 		for of, trouble := range failed {
 			if trouble != s.undelivered[of] {
-				s.log.Warn("logs cannot be delivered, and are tried again", "cache", of.id, "error", trouble)
+				s.log.Warn("cannot deliver logs: retrying", "cache", of.id, "error", trouble)
 			}
 		}
 		s.undelivered = failed

@@ -40,7 +40,7 @@ func weekly(window string) (span, error) {
 	from, a := minuteOfWeek(first)
 	to, b := minuteOfWeek(last)
 	if !a || !b {
-		return span{}, api.InvalidParameterValueException.New("%q is no maintenance window, as sun:05:00-sun:06:00 is", window)
+		return span{}, api.InvalidParameterValueException.New("%q is not a valid maintenance window; example: sun:05:00-sun:06:00", window)
 	}
 	return lasting(span{from, (to - from + 7*day) % (7 * day)}, "Maintenance")
 }
@@ -51,7 +51,7 @@ func daily(window string) (span, error) {
 	from, a := time.Parse("15:04", first)
 	to, b := time.Parse("15:04", last)
 	if a != nil || b != nil {
-		return span{}, api.InvalidParameterValueException.New("%q is no snapshot window, as 03:00-04:00 is", window)
+		return span{}, api.InvalidParameterValueException.New("%q is not a valid snapshot window; example: 03:00-04:00", window)
 	}
 	return lasting(span{from.Hour()*60 + from.Minute(), (int(to.Sub(from).Minutes()) + day) % day}, "Snapshot")
 }
@@ -138,7 +138,7 @@ func (k *keeper) upgrade(c *cache) {
 		switch {
 		case !k.outdated(first):
 		case candidate != nil:
-			k.s.tell(c, "%s moves to the installed version: %s becomes the primary", c.title(), candidate.ID)
+			k.s.tell(c, "%s is upgrading to the installed version: promoting %s", c.title(), candidate.ID)
 			k.change(func(c *cache) { c.Wish, c.Status = &wish{sh.ID, candidate.ID}, statusModifying })
 			return
 		case len(sh.Nodes) > 1: // the replicas are away: they may be back before the window ends
@@ -150,6 +150,6 @@ func (k *keeper) upgrade(c *cache) {
 }
 
 func (k *keeper) startAgain(c *cache, id string) {
-	k.s.tellNode(c, id, "Cache node %s starts again, with the installed version", id)
+	k.s.tellNode(c, id, "Cache node %s is restarting with the installed version", id)
 	k.change(func(c *cache) { c.Reboot, c.Status = append(c.Reboot, id), statusModifying })
 }

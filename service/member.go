@@ -120,7 +120,7 @@ func (m *member) look(c *cache, silent, late bool) {
 	if silent != m.away {
 		if m.away = silent; silent {
 			m.left = time.Now()
-			m.log.Warn("the node's host is silent")
+			m.log.Warn("the node's host is unreachable")
 			m.gone()
 		}
 		m.outageReported = false
@@ -131,7 +131,7 @@ func (m *member) look(c *cache, silent, late bool) {
 	}
 	if m.first { // a cache of this name may have been deleted while the host was away
 		if err := m.on.drop(m.id); err != nil {
-			m.log.Warn("the host does not make room for a new node yet", "error", err)
+			m.log.Warn("cannot clear the directory for a new node: retrying", "error", err)
 			return
 		}
 		m.first = false
@@ -140,7 +140,7 @@ func (m *member) look(c *cache, silent, late bool) {
 		p, err := m.on.find(m.id)
 		if err != nil && !errors.Is(err, os.ErrNotExist) {
 			if !m.unknown {
-				m.log.Warn("cannot tell whether the server runs", "error", err)
+				m.log.Warn("cannot determine whether the server is running", "error", err)
 			}
 			m.unknown = true
 			return
@@ -148,7 +148,7 @@ func (m *member) look(c *cache, silent, late bool) {
 		m.sought, m.unknown = true, false
 		if p != nil {
 			m.runs(p)
-			m.log.Info("the server runs on", "pid", p.PID)
+			m.log.Info("found a running server", "pid", p.PID)
 		} else {
 			m.noteExit()
 		}
@@ -159,7 +159,7 @@ func (m *member) look(c *cache, silent, late bool) {
 	}
 	if !m.process.Alive() {
 		m.how = m.process.How()
-		m.log.Warn("the server has ended", "pid", m.process.PID, "how", m.how)
+		m.log.Warn("the server exited", "pid", m.process.PID, "how", m.how)
 		m.noteExit()
 		m.gone()
 		return
@@ -185,7 +185,7 @@ func (m *member) update(c *cache) {
 	if err := m.ask(c); err != nil {
 		m.drop()
 		m.misses++
-		m.log.Debug("the server does not answer", "error", err)
+		m.log.Debug("the server does not respond", "error", err)
 		return
 	}
 	m.now.answers, m.heard, m.misses = true, time.Now(), 0
@@ -209,7 +209,7 @@ func (m *member) runs(p *server) {
 func (m *member) findDesk() {
 	d, has, err := m.on.desk(m.id)
 	if err != nil {
-		m.log.Debug("the server does not say where it listens", "error", err) // it is only starting
+		m.log.Debug("the server has not reported its listeners", "error", err) // it is only starting
 		return
 	}
 	m.desk, m.has = d, map[string]bool{}
@@ -299,7 +299,7 @@ func readInfo(info string) serverInfo {
 // command has the server do something that it does at once.
 func (m *member) command(words ...string) error {
 	if m.link == nil {
-		return errors.New("it does not answer")
+		return errors.New("the server does not respond")
 	}
 	if m.ctx.Err() != nil {
 		return m.ctx.Err()

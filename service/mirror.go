@@ -39,7 +39,7 @@ func (h *Hosts) mirror() {
 			return
 		}
 		if err := h.copySnapshots(); err != nil {
-			h.log.Warn("snapshots cannot be copied from other hosts yet", "error", err)
+			h.log.Warn("cannot copy snapshots from other hosts: retrying", "error", err)
 		}
 		if leader := h.member.Leader(); leader != "" && !h.member.Leads() {
 			from := &remoteHost{h: h, ctx: h.ctx, id: leader, lost: h.succeeded(leader)}
@@ -51,13 +51,13 @@ func (h *Hosts) mirror() {
 				}
 			}
 			if err != nil {
-				h.log.Debug("events and metrics cannot be copied", "error", err)
+				h.log.Debug("cannot copy events and metrics", "error", err)
 			}
 		}
 		if time.Since(expired) > 24*time.Hour {
 			expired = time.Now()
 			if err := h.writeDiary(h.expireMetrics); err != nil && !errors.Is(err, errLeads) {
-				h.log.Warn("old metrics cannot be removed", "error", err)
+				h.log.Warn("cannot remove old metrics", "error", err)
 			}
 		}
 	}
@@ -186,7 +186,7 @@ func (h *Hosts) copyDiary(from *remoteHost, f file) error {
 	})
 }
 
-var errLeads = errors.New("this host leads the service by now")
+var errLeads = errors.New("this host has become the leader of the service")
 
 // writeDiary has f change diaries, unless this host leads: then its Service writes them.
 func (h *Hosts) writeDiary(f func() error) error {

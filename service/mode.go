@@ -49,12 +49,12 @@ func (c *cache) changeMode(mode string) error {
 	case mode == "" || mode == now:
 		return nil
 	case now == modeEnabled:
-		return api.InvalidParameterCombinationException.New("%s is in cluster mode, and cannot leave it. Make a snapshot, and a group with ClusterMode disabled from that", c.ID)
+		return api.InvalidParameterCombinationException.New("Cluster mode cannot be disabled for %s. Create a snapshot and restore it into a group with ClusterMode disabled", c.ID)
 	case mode == modeEnabled && now == modeDisabled:
-		return api.InvalidParameterCombinationException.New("The cluster mode of %s has to be compatible before it can be enabled", c.ID)
+		return api.InvalidParameterCombinationException.New("The cluster mode of %s must be compatible before it can be enabled", c.ID)
 	case mode == modeEnabled:
 		if !c.AutomaticFailover {
-			return api.InvalidParameterCombinationException.New("To enable the cluster mode of %s, automatic failover has to be enabled, with a replica", c.ID)
+			return api.InvalidParameterCombinationException.New("Enabling cluster mode for %s requires automatic failover and a replica", c.ID)
 		}
 		c.Enabling = true
 		return nil
@@ -184,7 +184,7 @@ func (c *cache) stopEnabling() {
 	}
 }
 
-const onlyFirst = "databases beside 0 have keys, and cluster mode knows only that one"
+const onlyFirst = "databases other than 0 contain keys, and cluster mode supports only database 0"
 
 // beyondFirst tells whether INFO's section keyspace names another database than 0.
 func beyondFirst(keyspace string) bool {

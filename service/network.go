@@ -30,7 +30,7 @@ func (s *Service) allowNetworks(_ context.Context, in *api.AllowNetworksInput) (
 		return nil, err
 	}
 	if len(in.Networks) > mostRanges {
-		return nil, api.InvalidParameterValueException.New("A name has %d networks at most, not %d", mostRanges, len(in.Networks))
+		return nil, api.InvalidParameterValueException.New("A security group can have at most %d networks, not %d", mostRanges, len(in.Networks))
 	}
 	n := &network{Name: name}
 	for _, word := range in.Networks {
@@ -63,10 +63,10 @@ func rangeOf(p netip.Prefix) string {
 // forget removes a name that no cache has for a security group: everybody would be let in. s.mu is held.
 func (s *Service) forget(name string) error {
 	if s.networks.rows[name] == nil {
-		return api.InvalidParameterValueException.New("There are no networks called %s", name)
+		return api.InvalidParameterValueException.New("Security group %s not found", name)
 	}
 	if users := s.limitedBy(name); len(users) > 0 {
-		return api.InvalidParameterCombinationException.New("The networks %s say who may connect to %s: give those others first", name, strings.Join(users, ", "))
+		return api.InvalidParameterCombinationException.New("Security group %s is in use by %s: assign another security group first", name, strings.Join(users, ", "))
 	}
 	return s.networks.remove(name)
 }
@@ -82,7 +82,7 @@ func (s *Service) describeAllowedNetworks(_ context.Context, in *api.DescribeAll
 		}
 	}
 	if name != "" && len(out.AllowedNetworks) == 0 {
-		return nil, api.InvalidParameterValueException.New("There are no networks called %s", in.Name)
+		return nil, api.InvalidParameterValueException.New("Security group %s not found", in.Name)
 	}
 	return out, nil
 }
@@ -159,7 +159,7 @@ func (s *Service) admitOthers() {
 // checkTopic refuses a topic that nobody would ever be told by. s.mu is held.
 func (s *Service) checkTopic(arn string) error {
 	if arn != "" && s.topicOf(arn) == nil {
-		return api.InvalidParameterValueException.New("There is no topic %s. This makes one: cachesrv aws sns create-topic --name NAME", arn)
+		return api.InvalidParameterValueException.New("Topic %s not found. Create it with: cachesrv aws sns create-topic --name NAME", arn)
 	}
 	return nil
 }
@@ -168,7 +168,7 @@ func (s *Service) checkTopic(arn string) error {
 func (s *Service) checkAccess(securityGroups []string, subnetGroup string) error {
 	for _, id := range securityGroups {
 		if s.networks.rows[strings.ToLower(id)] == nil {
-			return api.InvalidParameterValueException.New("There is no security group %s. This makes it, for clients of the networks that you name: cachesrv service allow %s 10.0.0.0/8", id, cmp.Or(strings.ToLower(id), "NAME"))
+			return api.InvalidParameterValueException.New("Security group %s not found. Create it for your clients' networks with: cachesrv service allow %s 10.0.0.0/8", id, cmp.Or(strings.ToLower(id), "NAME"))
 		}
 	}
 	if subnetGroup != "" && s.findSubnetGroup(strings.ToLower(subnetGroup)) == nil {

@@ -29,7 +29,7 @@ func newShardIDs(existing []*shard, count int, asked []string) ([]string, error)
 		}
 		n, err := strconv.ParseUint(text, 10, 16)
 		if err != nil || len(text) > 4 {
-			return nil, api.InvalidParameterValueException.New("A NodeGroupId has 1 to 4 digits, not %q", text)
+			return nil, api.InvalidParameterValueException.New("A NodeGroupId must have 1 to 4 digits, not %q", text)
 		}
 		if taken[int(n)] {
 			return nil, api.InvalidParameterValueException.New("Two node groups would have the NodeGroupId %04d", n)
@@ -53,7 +53,7 @@ func (l *layout) nameShards(in *api.CreateReplicationGroupInput) (err error) {
 		}
 	}
 	if l.ids, err = newShardIDs(nil, l.shards, asked); err == nil && !l.cluster && l.ids[0] != "0001" {
-		return api.InvalidParameterValueException.New("Without cluster mode the NodeGroupId is 0001, not %s", l.ids[0])
+		return api.InvalidParameterValueException.New("Without cluster mode the NodeGroupId must be 0001, not %s", l.ids[0])
 	}
 	return err
 }

@@ -40,11 +40,11 @@ func (s *Service) nodeTypes() (map[string]int64, error) {
 		text, _, _ := strings.Cut(line.Text, "#")
 		words := strings.Fields(text)
 		if len(words) != 2 {
-			return nil, fmt.Errorf("%s:%d: want a name and a size, as in: cache.r6g.large 256mb", path, line.Number)
+			return nil, fmt.Errorf("%s:%d: expected a name and a size, such as: cache.r6g.large 256mb", path, line.Number)
 		}
 		size, ok := config.ParseMemory(words[1])
 		if !ok || size < smallestNode {
-			return nil, fmt.Errorf("%s:%d: %q is no size of %d MB or more", path, line.Number, words[1], smallestNode>>20)
+			return nil, fmt.Errorf("%s:%d: %q is not a size of at least %d MB", path, line.Number, words[1], smallestNode>>20)
 		}
 		all[words[0]] = size
 	}
@@ -61,7 +61,7 @@ func (s *Service) memoryOf(nodeType string) (int64, error) {
 	}
 	size, known := all[nodeType]
 	if !known {
-		return 0, api.InvalidParameterValueException.New("%s is not a node type; types of your own go into %s", nodeType, filepath.Join(s.options.Dir, nodeTypesFile))
+		return 0, api.InvalidParameterValueException.New("%s is not a valid node type; define custom types in %s", nodeType, filepath.Join(s.options.Dir, nodeTypesFile))
 	}
 	return size, nil
 }
@@ -75,8 +75,8 @@ func (s *Service) room(more int64) error {
 	if all := s.memory(); given+more <= all || all == 0 || more <= 0 {
 		return nil
 	}
-	return api.InsufficientCacheClusterCapacityFault.New("This machine has %s of memory, of which %s are given to caches already, and %s more are asked for. "+
-		"Smaller types, or the size of this one, can be set in %s", gib(s.memory()), gib(given), gib(more), filepath.Join(s.options.Dir, nodeTypesFile))
+	return api.InsufficientCacheClusterCapacityFault.New("This machine has %s of memory, of which %s is already allocated to caches, and %s more was requested. "+
+		"Smaller node types can be defined in %s", gib(s.memory()), gib(given), gib(more), filepath.Join(s.options.Dir, nodeTypesFile))
 }
 
 // roomFor is room for so many nodes beside those that c has by now, of which its record may not know.
@@ -109,7 +109,7 @@ func (s *Service) otherTypes(memory int64) (up, down []string, err error) {
 
 func (s *Service) listAllowedNodeTypeModifications(_ context.Context, in *api.ListAllowedNodeTypeModificationsInput) (*api.ListAllowedNodeTypeModificationsOutput, error) {
 	if (in.CacheClusterId == "") == (in.ReplicationGroupId == "") {
-		return nil, api.InvalidParameterCombinationException.New("Name a cache cluster or a replication group")
+		return nil, api.InvalidParameterCombinationException.New("Specify a cache cluster or a replication group")
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -23,7 +23,7 @@ func (s *Service) openMetrics(dir, alarms string) (err error) {
 	}
 	tell := func(kind, id, text string) { s.report(kind, id, "%s", text) }
 	if s.alarms, err = metrics.OpenAlarms(alarms, s.answers(), tell); err != nil {
-		s.log.Error("there are no alarms", "error", err) // the caches matter more
+		s.log.Error("cannot load the alarms: starting without them", "error", err) // the caches matter more
 	}
 	s.alarms.Topics = s
 	return nil
@@ -61,10 +61,10 @@ func (s *Service) observe() {
 	for {
 		now := time.Now()
 		if err := o.recorder.Record(now, o.readings()); err != nil {
-			s.log.Warn("metrics cannot be recorded", "error", err)
+			s.log.Warn("cannot record metrics", "error", err)
 		}
 		if err := s.alarms.Evaluate(now); err != nil {
-			s.log.Warn("states of alarms cannot be recorded", "error", err)
+			s.log.Warn("cannot record alarm states", "error", err)
 		}
 		sizes.scale(now)
 		next := time.NewTimer(time.Until(now.Truncate(time.Minute).Add(time.Minute)))
@@ -112,7 +112,7 @@ func (o *observer) readings() (list []metrics.Reading) {
 		engine.Go("metrics of "+a.node.ID, o.s.log, func() {
 			defer all.Done()
 			if err := a.read(o.s.machineOf(a.node.Host)); err != nil {
-				o.s.log.Debug("no metrics", "node", a.node.ID, "error", err)
+				o.s.log.Debug("cannot read a node's metrics", "node", a.node.ID, "error", err)
 			}
 		})
 	}
@@ -131,7 +131,7 @@ func (o *observer) readings() (list []metrics.Reading) {
 		if _, known := machines[host]; !known {
 			figures, err := o.s.machineOf(host).figures()
 			if err != nil { // its nodes have all other metrics
-				o.s.log.Debug("a host does not say how much it has to do", "host", host, "error", err)
+				o.s.log.Debug("cannot read a host's metrics", "host", host, "error", err)
 			}
 			machines[host] = figures
 		}

@@ -50,7 +50,7 @@ const currentDefaults = 1
 
 // redisParameters are named as the settings are, where no other is given.
 var redisParameters = []parameter{
-	{name: reservedPercent, initial: "25", doc: "Share of a node's memory in percent that is kept from data."},
+	{name: reservedPercent, initial: "25", doc: "Percentage of a node's memory that is reserved for non-data use."},
 	{name: "maxmemory-policy", initial: "volatile-lru"}, {name: "maxmemory-samples"}, {name: "maxmemory-clients"},
 	{name: "appendonly", initial: "yes"}, {name: "appendfsync"}, {name: "databases"}, {name: "timeout"}, {name: "tcp-keepalive"},
 	{name: "notify-keyspace-events"}, {name: "slowlog-log-slower-than"}, {name: "slowlog-max-len"}, {name: "latency-tracking"}, {name: "acllog-max-len"},
@@ -77,9 +77,9 @@ var redisParameters = []parameter{
 	{name: "client-query-buffer-limit"}, {name: "close-on-replica-write", old: "close-on-slave-write"}, {name: "replica-lazy-flush", old: "slave-lazy-flush"},
 	{name: renameCommands, valid: checkRenames},
 	{name: pubsubDefault, initial: "allchannels", legacy: "resetchannels", choices: []string{"allchannels", "resetchannels"},
-		doc: "Channels of a user whose access string names none: all or none."},
+		doc: "Default Pub/Sub channel permissions for users whose access string has no channel rule."},
 	{name: "cluster-preferred-endpoint-type", initial: "ip", choices: []string{"ip", "tls-dynamic"},
-		doc: "Nodes have no host names, and their certificates name their addresses, so both values announce addresses."},
+		doc: "Both values announce IP addresses, because nodes have no host names and their certificates contain their addresses."},
 	{name: clusterEnabled, initial: "no", first: true}, {name: "maxclients", initial: "65000", fixed: true},
 }
 
@@ -87,22 +87,22 @@ var redisParameters = []parameter{
 const outputLimits = "client-output-buffer-limit"
 
 var memcachedParameters = []parameter{
-	{name: reservedMemcached, initial: "100", doc: "Megabytes of a node's memory that are kept from items."},
+	{name: reservedMemcached, initial: "100", doc: "Megabytes of a node's memory that are reserved for non-item use."},
 	{name: "max_item_size", setting: "item-size-max"}, {name: "backlog_queue_limit", setting: "tcp-backlog"}, {name: "binding_protocol", setting: "protocol"},
 	{name: "cas_disabled", setting: "disable-cas"}, {name: "disable_flush_all", setting: "disable-flush-all"}, {name: "idle_timeout", setting: "timeout"},
 	{name: "large_memory_pages", setting: "large-pages"}, {name: "lock_down_paged_memory", setting: "lock-memory"}, {name: "verbosity", setting: "verbosity"},
 	{name: "chunk_size_growth_factor", setting: "slab-growth-factor"}, {name: "chunk_size", setting: "slab-min-size"}, {name: "requests_per_event", setting: "requests-per-event"},
 	{name: "slab_automove", setting: "slab-automove"}, {name: "hot_lru_pct", setting: "hot-lru-pct"}, {name: "warm_lru_pct", setting: "warm-lru-pct"}, {name: "temporary_ttl", setting: "temporary-ttl"},
 	{name: "track_sizes", setting: "track-sizes"}, {name: "maximize_core_file_limit", setting: "core-dumps"},
-	{name: "watcher_logbuf_size", setting: "watcher-buffer", shown: "256", doc: "Kilobytes of events that may wait for a client that watches.", convert: func(kb string) string { return kb + "kb" }},
+	{name: "watcher_logbuf_size", setting: "watcher-buffer", shown: "256", doc: "Size in kilobytes of the event buffer of each watch client.", convert: func(kb string) string { return kb + "kb" }},
 	// Of these three, the last one that is set decides.
 	evictionSwitch("lru_maintainer", "memcached-lru"), evictionSwitch("expirezero_does_not_evict", "volatile-lru"), evictionSwitch("error_on_memory_exhausted", "noeviction"),
 	noEffect("hash_algorithm", "the hash function is fixed", "murmur3", "jenkins", "xxh3"),
-	noEffect("lru_crawler", "expired items are always removed", "1", "0"), noEffect("slab_reassign", "free memory always serves all sizes", "1", "0"),
-	noEffect("maxconns_fast", "a connection beyond the limit is always refused at once", "1", "0"),
-	noEffect("modern", "it switches features that are always on", "1", "0"), noEffect("no_modern", "it switches features that are always on", "0", "1"),
+	noEffect("lru_crawler", "expired items are always removed", "1", "0"), noEffect("slab_reassign", "free memory is always available to all item sizes", "1", "0"),
+	noEffect("maxconns_fast", "connections over the limit are always refused immediately", "1", "0"),
+	noEffect("modern", "the features it controls are always enabled", "1", "0"), noEffect("no_modern", "the features it controls are always enabled", "0", "1"),
 	noEffect("inline_ascii_resp", "replies are not stored in items", "0", "1"),
-	{name: "slab_chunk_max", initial: "524288", doc: "Has no effect: an item is one block whatever its size."},
+	{name: "slab_chunk_max", initial: "524288", doc: "Has no effect: an item is stored in one block regardless of its size."},
 	{name: "worker_logbuf_size", initial: "64", doc: "Has no effect: only watchers have buffers."},
 	{name: "max_simultaneous_connections", setting: "maxclients", initial: "65000", fixed: true},
 }
@@ -125,7 +125,7 @@ var neededByService = strings.Fields(`acl asking auth bgsave cachesrv client clu
 func checkRenames(pairs string) error {
 	for i, word := range strings.Fields(strings.ToLower(pairs)) {
 		if i%2 == 0 && slices.Contains(neededByService, word) {
-			return fmt.Errorf("%s cannot be renamed, because the service needs it; access strings can keep it from users", word)
+			return fmt.Errorf("%s cannot be renamed, because the service needs it; use access strings to deny it to users", word)
 		}
 	}
 	return redis.CheckRenames(pairs)
@@ -220,7 +220,7 @@ func (p *parameter) check(family, value string) error {
 	case p.choices != nil:
 		return nil
 	case r == nil && (err != nil || n < 0 || p.name == reservedPercent && n > 90):
-		return errors.New("it must be a whole number, and leave memory for data")
+		return errors.New("it must be an integer that leaves memory for data")
 	case r == nil:
 		return nil
 	}

@@ -29,7 +29,7 @@ func TestParameterValues(t *testing.T) {
 		{"redis7", "maxmemory-policy", "allkeys-lru", ""},
 		{"redis7", "maxmemory-policy", "some", "must be one of"},
 		{"redis7", "timeout", "-1", "between 0 and"},
-		{"redis7", "reserved-memory-percent", "95", "leave memory"},
+		{"redis7", "reserved-memory-percent", "95", "leaves memory"},
 		{"redis7", "cluster-enabled", "yes", ""},
 		{"redis6.x", "hash-max-ziplist-entries", "100", ""},
 		{"redis7", "client-output-buffer-limit-pubsub-soft-seconds", "90", ""},

@@ -59,7 +59,7 @@ func (k *keeper) move(c *cache, sh *shard, n *node) bool {
 		return false
 	}
 	k.changeNode(n.ID, func(n *node) { n.Host, n.Zone, n.Synced, n.Copy, n.Joined = to, at.Zone, false, "", false })
-	k.s.tellNode(c, n.ID, "Cache node %s moves to the host %s", n.ID, at.Address)
+	k.s.tellNode(c, n.ID, "Cache node %s is moving to host %s", n.ID, at.Address)
 	return true
 }
 
@@ -96,7 +96,7 @@ func (s *Service) placeNodes(c *cache) error {
 	c.addTo(now)
 	for id, memory := range now {
 		if h := s.hosts.rows[id]; h != nil && h.Memory != 0 && memory > before[id] && used[id]+memory > h.Memory {
-			return api.InsufficientCacheClusterCapacityFault.New("The host %s has %s for caches, and would need %s", h.Address, gib(h.Memory), gib(used[id]+memory))
+			return api.InsufficientCacheClusterCapacityFault.New("Host %s has %s available for caches, but needs %s", h.Address, gib(h.Memory), gib(used[id]+memory))
 		}
 		used[id] += memory
 	}
@@ -108,7 +108,7 @@ func (s *Service) placeNodes(c *cache) error {
 			}
 			settled = false
 			if n.Host = s.hostFor(c, sh, n.Zone, used); n.Host == "" {
-				return api.InsufficientCacheClusterCapacityFault.New("The %d nodes of a shard need as many hosts with %s each; there are %s", len(sh.Nodes), gib(c.Memory), s.hostList(used))
+				return api.InsufficientCacheClusterCapacityFault.New("The %d nodes of a shard need one host each with %s free; hosts: %s", len(sh.Nodes), gib(c.Memory), s.hostList(used))
 			}
 			if used[n.Host] += c.Memory; s.several() {
 				n.Zone = s.hosts.rows[n.Host].Zone
@@ -118,7 +118,7 @@ func (s *Service) placeNodes(c *cache) error {
 	if !settled && c.MultiAZ && s.several() {
 		for _, sh := range c.Shards {
 			if !slices.ContainsFunc(sh.Nodes, func(n *node) bool { return n.Zone != sh.Nodes[0].Zone }) {
-				return api.InvalidParameterCombinationException.New("Multi-AZ needs hosts in different zones, and all that have room are in %s: `cachesrv service --zone` says where one is", sh.Nodes[0].Zone)
+				return api.InvalidParameterCombinationException.New("Multi-AZ requires hosts in different zones, but all hosts with free memory are in %s: set a host's zone with `cachesrv service --zone`", sh.Nodes[0].Zone)
 			}
 		}
 	}

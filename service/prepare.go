@@ -37,7 +37,7 @@ func (k *keeper) beside(name string, work func(ctx context.Context) error, then 
 }
 
 // errInterrupted is what becomes of work that panics.
-var errInterrupted = errors.New("a fault of the program has interrupted it: see the log of the service")
+var errInterrupted = errors.New("interrupted by an internal error: see the service log")
 
 // works tells that a job is not over.
 func (k *keeper) works() bool {
@@ -84,8 +84,8 @@ func (k *keeper) prepare(c *cache, what string, work func(ctx context.Context) e
 			return // the next service begins anew
 		}
 		if err != nil {
-			k.log.Error("a new cache does not get its data", "what", what, "error", err)
-			k.s.tell(c, "%s does not get %s: %v", c.title(), what, err)
+			k.log.Error("cannot load the data of a new cache", "what", what, "error", err)
+			k.s.tell(c, "%s cannot load %s: %v", c.title(), what, err)
 		}
 		k.change(func(c *cache) {
 			if err == nil {

@@ -67,7 +67,7 @@ func (r *reign) write(rows ...row) error {
 	}
 	if err := r.h.member.Propose(&entry{Reign: r.number, Rows: rows}, false); err != nil {
 		r.over.Store(true)
-		return fmt.Errorf("the hosts of the service cannot agree: %w", err)
+		return fmt.Errorf("the hosts of the service have no quorum: %w", err)
 	}
 	return nil
 }

@@ -55,10 +55,10 @@ type file struct {
 }
 
 // errNoAnswer says that a host may have done what it was asked, or not.
-var errNoAnswer = errors.New("another host does not answer")
+var errNoAnswer = errors.New("another host does not respond")
 
 // errNoMore says that a file has nothing behind the part that is known of it.
-var errNoMore = errors.New("the file is no longer")
+var errNoMore = errors.New("the file has no further data")
 
 const orderPatience = 3 * time.Second // for what a host does at once
 
@@ -224,7 +224,7 @@ func (o *remoteHost) deliver(node string) error {
 			err = o.send(path, node, name)
 		}
 		if err != nil {
-			return fmt.Errorf("%s does not reach its host: %w", path, err)
+			return fmt.Errorf("cannot deliver %s to its host: %w", path, err)
 		}
 	}
 	return os.RemoveAll(dir)
@@ -394,7 +394,7 @@ func (p *remoteProcess) Stop(patience time.Duration) { p.end(patience) }
 // end returns when the process is gone, or its host does not answer.
 func (p *remoteProcess) end(patience time.Duration) {
 	if _, err := p.on.do(order{Do: "stop", Node: p.node, PID: p.pid, Patience: patience}, patience+4*orderPatience); err != nil {
-		p.on.h.log.Warn("a server on another host cannot be ended", "node", p.node, "error", err)
+		p.on.h.log.Warn("cannot stop a server on another host", "node", p.node, "error", err)
 		return
 	}
 	select {
@@ -414,7 +414,7 @@ func (p *remoteProcess) Shutdown() bool {
 
 func (p *remoteProcess) Reload() {
 	if _, err := p.on.do(order{Do: "reload", Node: p.node, PID: p.pid}, orderPatience); err != nil {
-		p.on.h.log.Warn("a server on another host does not read its settings again", "node", p.node, "error", err)
+		p.on.h.log.Warn("cannot reload the settings of a server on another host", "node", p.node, "error", err)
 	}
 }
 

@@ -58,7 +58,7 @@ func (s *Service) changeReplicas(id string, count *int, shards []api.ConfigureSh
 			case w.replicas == now:
 				continue
 			case w.replicas > now != more:
-				return api.InvalidParameterValueException.New("Node group %s has %d replicas, and %d were asked for", sh.ID, now, w.replicas)
+				return api.InvalidParameterValueException.New("Node group %s has %d replicas, and %d were requested", sh.ID, now, w.replicas)
 			case w.replicas == 0 && c.AutomaticFailover && !c.Cluster:
 				return api.InvalidParameterValueException.New("Must have at least 1 replica when cluster mode is disabled with auto failover enabled.")
 			default:
@@ -92,7 +92,7 @@ func (c *cache) replicasAsked(count *int, shards []api.ConfigureShard, remove []
 	for i, id := range remove {
 		remove[i] = strings.ToLower(id)
 		if sh, n := c.find(remove[i]); n == nil || n.ID == sh.Primary {
-			return nil, api.InvalidParameterValueException.New("%s is no replica of %s", remove[i], c.ID)
+			return nil, api.InvalidParameterValueException.New("%s is not a replica of %s", remove[i], c.ID)
 		}
 	}
 	for _, w := range shards {
@@ -136,7 +136,7 @@ func (sh *shard) newZones(replicas int, zones []string) []string {
 // resize gives a shard another number of replicas, new ones in the zones that are named; those in remove go first. s.mu is held.
 func (s *Service) resize(c *cache, sh *shard, replicas int, zones, remove []string) error {
 	if replicas < 0 || replicas > mostReplicas {
-		return api.InvalidParameterValueException.New("A group has a primary and up to %d replicas, not %d", mostReplicas, replicas)
+		return api.InvalidParameterValueException.New("A group can have a primary and up to %d replicas, not %d", mostReplicas, replicas)
 	}
 	if err := s.checkZones(zones...); err != nil {
 		return err
@@ -148,7 +148,7 @@ func (s *Service) resize(c *cache, sh *shard, replicas int, zones, remove []stri
 		}
 		addresses, err := s.take(more, c.Port)
 		if err != nil {
-			return api.InsufficientCacheClusterCapacityFault.New("There are no addresses for the replicas: %v", err)
+			return api.InsufficientCacheClusterCapacityFault.New("Cannot allocate addresses for the replicas: %v", err)
 		}
 		if len(zones) > 0 {
 			zones = append(make([]string, len(sh.Nodes)), zones...)
@@ -166,7 +166,7 @@ func (s *Service) resize(c *cache, sh *shard, replicas int, zones, remove []stri
 			}
 		}
 		if at < 0 {
-			return api.InvalidParameterCombinationException.New("Of the nodes %s fewer are replicas than are to go", strings.Join(remove, ", "))
+			return api.InvalidParameterCombinationException.New("The nodes %s include fewer replicas than must be removed", strings.Join(remove, ", "))
 		}
 		c.dismiss(sh, sh.Nodes[at])
 	}

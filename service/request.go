@@ -24,7 +24,7 @@ func nameOf(kind, name string, most int) (string, error) {
 		return "", api.InvalidParameterValueException.New("The parameter %s is not a valid identifier. Identifiers must begin with a letter; must contain only ASCII letters, digits, and hyphens; "+
 			"and must not end with a hyphen or contain two consecutive hyphens.", kind)
 	case len(lower) > most:
-		return "", api.InvalidParameterValueException.New("The parameter %s must be no more than %d characters, and has %d.", kind, most, len(lower))
+		return "", api.InvalidParameterValueException.New("The parameter %s must be no more than %d characters, but has %d.", kind, most, len(lower))
 	}
 	return lower, nil
 }
@@ -39,7 +39,7 @@ func value[T any](given *T, otherwise T) T {
 
 // notYet is the honest answer to who asks for what is not there.
 func notYet(what string) error {
-	return api.InvalidParameterCombinationException.New("cachesrv service does not have %s yet", what)
+	return api.InvalidParameterCombinationException.New("cachesrv service does not support %s yet", what)
 }
 
 // missing refuses what a request asks for and the service does not have.
@@ -53,7 +53,7 @@ func missing(asked map[string]bool) error {
 // fixed refuses parameters that want something otherwise than it is and stays.
 func fixed(why string, otherwise map[string]bool) error {
 	if names := namesOf(otherwise); names != "" {
-		return api.InvalidParameterCombinationException.New("%s cannot be chosen here: %s", names, why)
+		return api.InvalidParameterCombinationException.New("%s cannot be specified: %s", names, why)
 	}
 	return nil
 }

@@ -51,7 +51,7 @@ func eachSlotOnce(groups []string) error {
 	for _, text := range groups {
 		for first, last := range slotRanges(text) {
 			if first < 0 {
-				return api.InvalidParameterValueException.New("Slots are ranges of 0 to %d, such as 0-8191, not %q", core.SlotCount-1, text)
+				return api.InvalidParameterValueException.New("Slots must be ranges within 0 to %d, such as 0-8191, not %q", core.SlotCount-1, text)
 			}
 			for slot := first; slot <= last; slot++ {
 				if taken[slot] {
@@ -63,7 +63,7 @@ func eachSlotOnce(groups []string) error {
 		}
 	}
 	if count < core.SlotCount {
-		return api.InvalidParameterValueException.New("The slots of all node groups must be 0 to %d: %d are missing", core.SlotCount-1, core.SlotCount-count)
+		return api.InvalidParameterValueException.New("The node groups must cover slots 0 to %d: %d are missing", core.SlotCount-1, core.SlotCount-count)
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ func (k *keeper) canBegin(c *cache) bool {
 	case c.From != "" && c.Data == "" && !k.s.hasSnapshot(c.From): // another host has it: see mirror
 		if !k.waits && time.Since(k.busy) > long && !k.busy.IsZero() {
 			k.waits = true
-			k.s.tell(c, "%s waits for a host that has the snapshot %s", c.title(), c.From)
+			k.s.tell(c, "%s is waiting for a host that has snapshot %s", c.title(), c.From)
 		}
 		return false
 	case c.Data != "" && k.lacksData(c):
@@ -116,7 +116,7 @@ func (k *keeper) prepareAgain(c *cache) {
 			return
 		}
 	}
-	k.log.Warn("the host that has prepared the data does not lead the service any more: it is prepared again")
+	k.log.Warn("the host that staged the data is no longer the leader: staging it again")
 	k.change(func(c *cache) { c.Rewrite, c.Data, c.Status = true, "", statusCreating })
 }
 
@@ -135,7 +135,7 @@ func (k *keeper) replaceLost(c *cache) bool {
 		}
 		next := sh.Nodes[at].ID
 		if k.remove(k.members[next]) {
-			k.log.Warn("the host of a new primary is silent: another node begins in its place", "was", sh.Primary, "is", next)
+			k.log.Warn("the host of a new primary is unreachable: starting another node as the primary", "was", sh.Primary, "is", next)
 			k.change(func(c *cache) {
 				sh := c.shard(sh.ID)
 				sh.disband()

@@ -91,7 +91,7 @@ func placeIn(c *cache) func(*rdb.Record) (int, error) {
 	}
 	return func(rec *rdb.Record) (int, error) {
 		if rec.DB != 0 {
-			return 0, fmt.Errorf("database %d has data, and cluster mode knows only database 0", rec.DB)
+			return 0, fmt.Errorf("database %d contains data, and cluster mode supports only database 0", rec.DB)
 		}
 		return owners[core.Slot(rec.Key)], nil
 	}
@@ -137,7 +137,7 @@ func (s *Service) dealOut(ctx context.Context, c *cache, dir string, to *rdb.Dea
 	return to.Close()
 }
 
-var errNoOrigin = errors.New("nobody knows any more what it was to begin with") // which is better than a cache that is empty
+var errNoOrigin = errors.New("the source of the initial data is no longer known") // which is better than a cache that is empty
 
 // untilEnd can be read until a context ends.
 type untilEnd struct {

@@ -74,7 +74,7 @@ func (k *keeper) obstacle(c *cache) string {
 			switch m := k.members[n.ID]; {
 			case m == nil:
 			case m.away:
-				return ": the host of " + n.ID + " does not answer"
+				return ": the host of " + n.ID + " does not respond"
 			case !m.up():
 				return ": " + n.ID + " is not running"
 			case m.now.replica && !m.now.inStep:
@@ -92,12 +92,12 @@ func (k *keeper) rollBack(c *cache, why string) {
 	if k.changeIf(func() bool { return k.s.tableOf(k.group).rows[k.id] == c }, func(c *cache) { outcome = c.rollBack(unfinished) }) == nil {
 		return
 	}
-	k.log.Error("an operation has failed", "reason", why, "outcome", outcome)
+	k.log.Error("an operation failed", "reason", why, "outcome", outcome)
 	if c.Status == statusCreating {
-		k.s.tell(c, "Creating %s has failed, because %s", c.ID, why)
+		k.s.tell(c, "Creating %s failed, because %s", c.ID, why)
 		return
 	}
-	k.s.tell(c, "Modifying %s has failed, because %s. %s", c.ID, why, outcome)
+	k.s.tell(c, "Modifying %s failed, because %s. %s", c.ID, why, outcome)
 }
 
 // unfinishedNodes are the nodes that the operation has added, and that certainly hold no data of their own.
@@ -127,7 +127,7 @@ func (c *cache) rollBack(unfinished []string) string {
 		return "The cache has failed."
 	}
 	if c.Enabling && c.clustered(c.Shards[0].node(c.Shards[0].Primary)) {
-		return "The primary is in cluster mode already, which cannot be undone: the change goes on."
+		return "The primary is already in cluster mode, which cannot be undone: the modification continues."
 	}
 	var undone []string
 	undo := func(pending bool, what string) {
@@ -171,10 +171,10 @@ func (c *cache) rollBack(unfinished []string) string {
 	}
 	if c.Misplaced = c.misplaced(); scaleIn && c.Misplaced > 0 {
 		c.RollingBack, c.Changes = true, []string{"Rollback completed: the slots are spread over all node groups again"}
-		return outcome + " Slots that have moved are moved back."
+		return outcome + " Migrated slots are being moved back."
 	}
 	if c.Unbalanced && c.Misplaced > 0 {
-		outcome += " The slots stay where they are."
+		outcome += " The slot distribution stays as it is."
 	}
 	c.Status, c.Unbalanced, c.RollingBack = statusAvailable, false, false
 	return outcome

@@ -19,11 +19,11 @@ import (
 func (c *cache) setSASLToken(token, strategy string) error {
 	switch created := !c.Created.IsZero(); {
 	case created && c.SASLPassword == "":
-		return api.InvalidParameterCombinationException.New("A memcached gets its AUTH token when it is created")
+		return api.InvalidParameterCombinationException.New("A Memcached cluster can get an AUTH token only at creation")
 	case strategy != tokenSet:
-		return api.InvalidParameterCombinationException.New("The AUTH token of a memcached can only be replaced, with the AuthTokenUpdateStrategy SET")
+		return api.InvalidParameterCombinationException.New("The AUTH token of a Memcached cluster can only be replaced, with the AuthTokenUpdateStrategy SET")
 	case strings.Contains(token, ":"):
-		return api.InvalidParameterValueException.New("The AUTH token of a memcached has no colon")
+		return api.InvalidParameterValueException.New("The AUTH token of a Memcached cluster must not contain a colon")
 	}
 	if err := c.checkToken(token); err != nil {
 		return err

@@ -136,7 +136,7 @@ func (a *scaler) decide(t *scalable, at strength, now time.Time) scaling.Decisio
 		config := p.TargetTrackingScalingPolicyConfiguration
 		points, err := a.s.answers().Minutes(measured(t, config), now.Add(-scaling.Kept), now)
 		if err != nil {
-			a.s.log.Warn("the metric of a scaling policy cannot be read", "target", t.ResourceId, "policy", p.PolicyName, "error", err)
+			a.s.log.Warn("cannot read the metric of a scaling policy", "target", t.ResourceId, "policy", p.PolicyName, "error", err)
 		}
 		list := make([]scaling.Value, len(points))
 		for i, p := range points {
@@ -159,7 +159,7 @@ func metricOf(c *autoscaling.TargetTrackingScalingPolicyConfiguration) string {
 	case c.PredefinedMetricSpecification != nil:
 		return c.PredefinedMetricSpecification.PredefinedMetricType
 	case c.CustomizedMetricSpecification.Metrics != nil:
-		return "the expression of the policy"
+		return "the policy's expression"
 	}
 	return c.CustomizedMetricSpecification.MetricName
 }
@@ -217,7 +217,7 @@ func (a *scaler) runSchedules(t *scalable, now time.Time) (*scalable, error) {
 	for _, action := range t.Actions {
 		schedule, err := scheduleOf(&action.ScheduledAction)
 		if err != nil {
-			a.s.log.Warn("a schedule cannot be read", "target", t.ResourceId, "schedule", action.ScheduledActionName, "error", err)
+			a.s.log.Warn("cannot parse a schedule", "target", t.ResourceId, "schedule", action.ScheduledActionName, "error", err)
 			continue
 		}
 		// What the service has missed while it was away is done late, up to a day.
@@ -248,7 +248,7 @@ func (a *scaler) runSchedules(t *scalable, now time.Time) (*scalable, error) {
 				t.MaxCapacity = max(t.MinCapacity, t.MaxCapacity)
 			}
 			a.s.report(dimensionOf(t.ScalableDimension).kind, t.ResourceId[strings.IndexByte(t.ResourceId, '/')+1:],
-				"Auto scaling: by schedule %s there are to be %d to %d %s", r.name, t.MinCapacity, t.MaxCapacity, dimensionOf(t.ScalableDimension).unit)
+				"Auto scaling: scheduled action %s set the capacity to between %d and %d %s", r.name, t.MinCapacity, t.MaxCapacity, dimensionOf(t.ScalableDimension).unit)
 		}
 		return nil
 	})
@@ -259,7 +259,7 @@ func (a *scaler) runSchedules(t *scalable, now time.Time) (*scalable, error) {
 func scheduleOf(a *autoscaling.ScheduledAction) (*scaling.Schedule, error) {
 	zone, err := time.LoadLocation(cmp.Or(a.Timezone, "UTC"))
 	if err != nil {
-		return nil, fmt.Errorf("%q is no time zone of this machine", a.Timezone)
+		return nil, fmt.Errorf("%q is not a known time zone", a.Timezone)
 	}
 	begun := a.CreationTime
 	if !a.StartTime.IsZero() {
@@ -283,13 +283,13 @@ func (a *scaler) begin(c *cache, d *dimension, t *scalable, at strength, to scal
 		}
 		if reason := doing.Description + refused.Message; at.told != reason {
 			at.told = reason
-			s.tell(c, "Auto scaling cannot have %s, though %s: %s", doing.Description, to.Reason, refused.Message)
+			s.tell(c, "Auto scaling cannot scale to %s, although %s: %s", doing.Description, to.Reason, refused.Message)
 			doing.StatusCode, doing.StatusMessage, doing.EndTime = "Failed", refused.Message, now.UTC()
 			return at, s.activities.Add(doing)
 		}
 		return at, nil
 	}
-	s.tell(c, "Auto scaling: %s, since %s", doing.Description, to.Reason)
+	s.tell(c, "Auto scaling: scaling to %s, because %s", doing.Description, to.Reason)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	_, err := s.targets.change(t.id(), func(t *scalable) error {
@@ -304,9 +304,9 @@ func (a *scaler) finish(c *cache, d *dimension, t *scalable, nodes int, now time
 	s, done := a.s, *t.Doing
 	done.EndTime, done.StatusCode = now.UTC(), "Successful"
 	if nodes != done.To {
-		done.StatusCode, done.StatusMessage = "Overridden", "somebody else has changed the cache meanwhile"
+		done.StatusCode, done.StatusMessage = "Overridden", "the cache was modified by another request"
 	}
-	s.tell(c, "Auto scaling has ended: there are %d %s", nodes, d.unit)
+	s.tell(c, "Auto scaling has ended: the cache has %d %s", nodes, d.unit)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	_, err := s.targets.change(t.id(), func(t *scalable) error {

@@ -132,12 +132,12 @@ func TestReplicasFollowTheLoad(t *testing.T) {
 	if n := replicas(); n != 1 {
 		t.Errorf("%d replicas after a long while at 10 %%", n)
 	}
-	const reason = "replication-group shop: Auto scaling: 2 instead of 1 replicas of each shard, since ElastiCacheReplicaEngineCPUUtilization was above 50 for 3 minutes, 80 in the mean\n"
+	const reason = "replication-group shop: Auto scaling: scaling to 2 instead of 1 replicas per shard, because ElastiCacheReplicaEngineCPUUtilization was above 50 for 3 minutes, with an average of 80\n"
 	if told := p.told(); !strings.Contains(told, reason) || strings.Count(told, "\n") != 4 {
 		t.Error(told)
 	}
 	done := must[*autoscaling.DescribeScalingActivitiesOutput](t)(p.describeScalingActivities(t.Context(), &autoscaling.DescribeScalingActivitiesInput{ServiceNamespace: "elasticache"})).ScalingActivities
-	if len(done) != 2 || done[0].StatusCode != "Successful" || done[1].Description != "2 instead of 1 replicas of each shard" || done[1].EndTime.IsZero() {
+	if len(done) != 2 || done[0].StatusCode != "Successful" || done[1].Description != "2 instead of 1 replicas per shard" || done[1].EndTime.IsZero() {
 		t.Errorf("%+v", done)
 	}
 	if _, err := p.deregisterScalableTarget(t.Context(), &autoscaling.DeregisterScalableTargetInput{ResourceId: "replication-group/shop", ScalableDimension: replicasOf}); err != nil {
@@ -186,7 +186,7 @@ func TestSchedulesSetTheBounds(t *testing.T) {
 		}
 		p.pass(5, 1)
 	}
-	if told := p.told(); !strings.Contains(told, "cache-cluster mem: Auto scaling: by schedule to3 there are to be 3 to 4 nodes\n") {
+	if told := p.told(); !strings.Contains(told, "cache-cluster mem: Auto scaling: scheduled action to3 set the capacity to between 3 and 4 nodes\n") {
 		t.Error(told)
 	}
 	if err := p.clusters.remove("mem"); err != nil {
@@ -222,21 +222,21 @@ func TestScalingThatCannotBe(t *testing.T) {
 		return err
 	}
 	for want, err := range map[string]error{
-		"There is no replication-group/other": register("replication-group/other", shardsOf, 1, 2),
-		"is written cache-cluster/name":       register("replication-group/shop", nodesOf, 1, 2),
-		"is a single redis":                   register("cache-cluster/one", nodesOf, 1, 2),
-		"cachesrv scales":                     register("table/x", "dynamodb:table:ReadCapacityUnits", 1, 2),
-		"lie between 1 and 90":                register("replication-group/shop", shardsOf, 3, 2),
+		"replication-group/other does not exist": register("replication-group/other", shardsOf, 1, 2),
+		"must have the form cache-cluster/name":       register("replication-group/shop", nodesOf, 1, 2),
+		"is a standalone redis":                   register("cache-cluster/one", nodesOf, 1, 2),
+		"ScalableDimension must be":                     register("table/x", "dynamodb:table:ReadCapacityUnits", 1, 2),
+		"must be between 1 and 90":                register("replication-group/shop", shardsOf, 3, 2),
 		"must be above 0":                     policy(func(c *autoscaling.TargetTrackingScalingPolicyConfiguration) { c.TargetValue = 0 }),
-		"do not lower": policy(func(c *autoscaling.TargetTrackingScalingPolicyConfiguration) {
+		"does not lower": policy(func(c *autoscaling.TargetTrackingScalingPolicyConfiguration) {
 			c.PredefinedMetricSpecification.PredefinedMetricType = "ElastiCacheReplicaEngineCPUUtilization"
 		}),
-		"has either": policy(func(c *autoscaling.TargetTrackingScalingPolicyConfiguration) { c.PredefinedMetricSpecification = nil }),
-		"cannot be measured": policy(func(c *autoscaling.TargetTrackingScalingPolicyConfiguration) {
+		"must have either": policy(func(c *autoscaling.TargetTrackingScalingPolicyConfiguration) { c.PredefinedMetricSpecification = nil }),
+		"Invalid metric": policy(func(c *autoscaling.TargetTrackingScalingPolicyConfiguration) {
 			c.PredefinedMetricSpecification, c.CustomizedMetricSpecification = nil, &autoscaling.CustomizedMetricSpecification{MetricName: "X", Namespace: "Y", Statistic: "Z"}
 		}),
-		"is no schedule":  schedule("cron(* * * * * *)", ""),
-		"is no time zone": schedule("rate(1 day)", "Middle/Earth"),
+		"is not a valid schedule":  schedule("cron(* * * * * *)", ""),
+		"is not a known time zone": schedule("rate(1 day)", "Middle/Earth"),
 	} {
 		var refused *api.Error
 		if !errors.As(err, &refused) || !strings.Contains(err.Error(), want) || refused.Code != "ValidationException" {

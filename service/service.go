@@ -111,7 +111,7 @@ func Open(o Options) (*Service, error) {
 func lockDir(dir string) (io.Closer, error) {
 	lock, err := vfs.OS.Lock(filepath.Join(dir, "lock"))
 	if errors.Is(err, vfs.ErrLocked) {
-		return nil, fmt.Errorf("another service has %s", dir)
+		return nil, fmt.Errorf("another service is using %s", dir)
 	}
 	return lock, err
 }
@@ -252,7 +252,7 @@ const shutdownPatience = 10 * time.Minute
 func StopCaches(dir string, log hclog.Logger) (ended int, err error) {
 	lock, err := vfs.OS.Lock(filepath.Join(dir, "lock"))
 	if errors.Is(err, vfs.ErrLocked) {
-		return 0, fmt.Errorf("a service looks after %s, and would start them again: stop it first", dir)
+		return 0, fmt.Errorf("a service is managing %s and would restart the servers: stop it first", dir)
 	}
 	if err != nil {
 		return 0, err
@@ -304,7 +304,7 @@ func (s *Service) create(c *cache) error {
 		return err
 	}
 	if c.MultiAZ && !s.several() {
-		s.tell(c, "All nodes are on this machine, whatever their zones: if it fails, all of them do")
+		s.tell(c, "All nodes run on this machine regardless of their zones: if it fails, all of them fail")
 	}
 	return nil
 }

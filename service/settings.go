@@ -247,7 +247,7 @@ func (k *keeper) renewNode(c *cache, n *node, m *member) bool {
 		err = m.on.deliver(m.id)
 	}
 	if err != nil {
-		m.log.Error("the node's settings cannot be written", "error", err)
+		m.log.Error("cannot write the node's settings", "error", err)
 		m.settings, m.users, m.cert = had.settings, had.users, had.cert // so that it is tried again
 		return false
 	}
@@ -257,11 +257,11 @@ func (k *keeper) renewNode(c *cache, n *node, m *member) bool {
 	}
 	if newUsers && !c.memcached() { // which reads its users with its settings
 		if err := m.command("ACL", "LOAD"); err != nil {
-			m.log.Error("the server does not take its users", "error", err)
+			m.log.Error("the server cannot load its ACL file", "error", err)
 			m.users = "" // again
 			return false
 		}
 	}
-	m.log.Info("the server was told of other settings")
+	m.log.Info("asked the server to reload its settings")
 	return false // its replicas may connect anew for them, which the next look sees
 }

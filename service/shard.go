@@ -48,7 +48,7 @@ func (k *keeper) keepShard(c *cache, sh *shard) (done bool) {
 
 // fail kills a primary, as TestFailover asks.
 func (k *keeper) fail(c *cache, m *member) {
-	m.log.Info("the server is killed to test a failover")
+	m.log.Info("killing the server to test a failover")
 	m.process.Kill()
 	m.gone()
 	k.change(func(c *cache) { c.Tested = "" })
@@ -98,7 +98,7 @@ func (k *keeper) promote(c *cache, sh *shard, candidate *member) {
 	if changed == nil {
 		return
 	}
-	k.log.Warn("a replica has become the primary", "was", former, "is", candidate.id, "offset", candidate.now.offset)
+	k.log.Warn("promoted a replica", "was", former, "is", candidate.id, "offset", candidate.now.offset)
 	k.s.tellNode(c, former, "Failover from primary node %s to replica node %s completed", former, candidate.id)
 	k.s.tell(c, "Failover from primary node %s to replica node %s completed", former, candidate.id)
 	k.lead(changed, changed.shard(sh.ID), candidate)
@@ -128,7 +128,7 @@ func (k *keeper) lead(c *cache, sh *shard, m *member) bool {
 		return false
 	}
 	if err := m.command("REPLICAOF", "NO", "ONE"); err != nil {
-		m.log.Error("the server does not become the primary", "error", err)
+		m.log.Error("cannot promote the server", "error", err)
 		return false
 	}
 	m.now.replica = false
@@ -164,7 +164,7 @@ func (k *keeper) moveIn(c *cache, m *member) bool {
 		err = m.command("REPLICAOF", from, port)
 	}
 	if err != nil {
-		m.log.Error("the server does not follow the one that its data is to come from", "error", err)
+		m.log.Error("cannot start replication from the migration source", "error", err)
 	}
 	return false
 }
@@ -197,7 +197,7 @@ func (k *keeper) follow(c *cache, sh *shard, n *node, first *member) bool {
 			return false
 		}
 		if err := m.command("REPLICAOF", sh.node(sh.Primary).Address, portOf(c)); err != nil {
-			m.log.Error("the server does not follow the primary", "error", err)
+			m.log.Error("cannot start replication from the primary", "error", err)
 		}
 		return false
 	}
@@ -233,7 +233,7 @@ func (k *keeper) handOver(c *cache, sh *shard, first *member) bool {
 	}
 	if first.up() && m.up() && m.now.inStep && !first.now.handing {
 		if err := first.command("FAILOVER", "TO", n.Address, portOf(c), "TIMEOUT", "10000"); err != nil && time.Since(k.busy) > long {
-			first.log.Warn("the primary does not hand its role over yet", "error", err) // a replica may have to come back to it first
+			first.log.Warn("the primary cannot start the failover: retrying", "error", err) // a replica may have to come back to it first
 		}
 	}
 	return false

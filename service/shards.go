@@ -38,7 +38,7 @@ func (k *keeper) keepCluster(c *cache) (done bool) {
 		return false
 	}
 	if (c.Fresh || !c.Formed) && k.halfWay(c) {
-		k.log.Warn("the servers were becoming a cluster when the service or a host was lost, and begin anew")
+		k.log.Warn("cluster creation was interrupted by the loss of the service or a host: starting over")
 		k.beginAnew()
 		return false
 	}
@@ -200,7 +200,7 @@ func (k *keeper) rebalance(c *cache, known string) {
 	}
 	k.runCluster(c, func(err error) {
 		if err != nil {
-			k.log.Error("the slots cannot be shared anew yet", "error", err)
+			k.log.Error("cannot rebalance the slots: retrying", "error", err)
 			if strings.Contains(err.Error(), "(maxmemory)") {
 				k.readSlots(c)
 				k.rollBack(k.record(), "a node group has run out of memory for the slots that it was to receive")

@@ -74,7 +74,7 @@ func (k *keeper) leave(c *cache, sh *shard, n *node, known string) {
 	}
 	k.runCluster(c, func(err error) {
 		if err != nil {
-			k.log.Error("a node does not leave the cluster yet", "node", n.ID, "error", err)
+			k.log.Error("cannot remove a node from the cluster: retrying", "node", n.ID, "error", err)
 			return
 		}
 		k.change(left)
@@ -204,7 +204,7 @@ func lineAt(nodes, address string) string {
 func (k *keeper) failOverTo(sh *shard, to string) {
 	if m := k.members[to]; m.now.inStep {
 		if err := m.command("CLUSTER", "FAILOVER"); err != nil {
-			m.log.Warn("the node does not take over yet", "from", sh.Primary, "error", err)
+			m.log.Warn("cannot fail over to the node: retrying", "from", sh.Primary, "error", err)
 		}
 	}
 }

@@ -66,7 +66,7 @@ func (s *Service) goOnSaving(r *snapshot) {
 			return // the next service goes on
 		}
 		if err != nil {
-			s.log.Error("a snapshot cannot be made", "snapshot", r.Name, "error", err)
+			s.log.Error("cannot create a snapshot", "snapshot", r.Name, "error", err)
 			s.tell(r.Of, "Snapshot %s failed: %v", r.Name, err)
 		} else {
 			s.tell(r.Of, "Snapshot succeeded for snapshot with ID '%s' of %s", r.Name, strings.ToLower(r.Of.title()))
@@ -84,7 +84,7 @@ func (s *Service) saved(of *cache) {
 		return nil
 	})
 	if err != nil {
-		s.log.Error("a change cannot be recorded", "error", err)
+		s.log.Error("cannot save a state change", "error", err)
 	}
 }
 
@@ -119,7 +119,7 @@ func (s *Service) save(r *snapshot) error {
 const saveAttempts = 3
 
 // errNotSaved is a server's own word that it could not save.
-var errNotSaved = errors.New("saving has failed: see the log of the node")
+var errNotSaved = errors.New("the save failed: see the node's log")
 
 // saveShard has a server save, a replica if there is one, and takes the file. A server or its host may be lost meanwhile: then another one does it, as soon as the loss is noticed.
 func (s *Service) saveShard(r *snapshot, id string) (size int64, err error) {
@@ -129,7 +129,7 @@ func (s *Service) saveShard(r *snapshot, id string) (size int64, err error) {
 		c := s.tableOf(r.Of.Group).rows[r.Of.ID]
 		s.mu.Unlock()
 		if c == nil || c.shard(id) == nil {
-			return 0, fmt.Errorf("%s has no shard %s any more", r.Of.ID, id)
+			return 0, fmt.Errorf("%s no longer has a shard %s", r.Of.ID, id)
 		}
 		from := c.saver(c.shard(id))
 		if r.Final { // a replica may lack writes that nothing else will hold
@@ -144,7 +144,7 @@ func (s *Service) saveShard(r *snapshot, id string) (size int64, err error) {
 		if errors.Is(err, errRecovering) && time.Since(begun) < transferLimit { // which takes as long as there is data
 			attempt--
 		} else {
-			s.log.Warn("a node could not save", "node", from, "error", err)
+			s.log.Warn("a node failed to save its data", "node", from, "error", err)
 		}
 		var refused replyError // one that was lost and is back may be loading its data still
 		if errors.Is(err, errNotSaved) || errors.As(err, &refused) && !strings.HasPrefix(string(refused), "LOADING") {
@@ -179,7 +179,7 @@ func (s *Service) readyToSave(c *cache, id string, primary bool) error {
 	case now.loading, now.fenced(c, n):
 		return errRecovering
 	case primary && (now.replica && c.Migration == nil || c.Retained != "" && c.Retained != id):
-		return errors.New("the shard is changing its primary")
+		return errors.New("the shard is failing over")
 	}
 	return nil
 }
@@ -302,7 +302,7 @@ func (s *Service) discard(dir string) error {
 	}
 	s.start("removal of "+dir, func() {
 		if err := os.RemoveAll(aside); err != nil {
-			s.log.Warn("data that nobody needs cannot be removed", "error", err)
+			s.log.Warn("cannot remove unused data", "error", err)
 		}
 	})
 	return nil
@@ -347,7 +347,7 @@ func (s *Service) dropFinal() (err error) {
 // goOnWithSnapshots takes up what the last service has not ended. s.mu is held.
 func (s *Service) goOnWithSnapshots() {
 	if err := s.dropFinal(); err != nil {
-		s.log.Error("the last snapshot of a cache that stays cannot be removed", "error", err)
+		s.log.Error("cannot remove the final snapshot of a cache that was not deleted", "error", err)
 	}
 	saving := map[place]bool{}
 	for _, r := range s.snapshots.all() {
@@ -366,7 +366,7 @@ func (s *Service) goOnWithSnapshots() {
 			s.goOnExporting(r)
 		}
 		if err != nil {
-			s.log.Error("what was begun with a snapshot cannot be ended", "snapshot", r.Name, "error", err)
+			s.log.Error("cannot clean up an interrupted snapshot operation", "snapshot", r.Name, "error", err)
 		}
 	}
 	for _, c := range s.caches() {

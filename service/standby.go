@@ -18,7 +18,7 @@ func (s *Service) setStandby(c *cache, wanted bool) error {
 		return nil
 	}
 	if !c.memcached() {
-		return api.InvalidParameterCombinationException.New("A warm standby is for memcached: a node of %s gets replicas by a replication group", c.Engine)
+		return api.InvalidParameterCombinationException.New("A warm standby is supported only for memcached: use a replication group for replicas of %s", c.Engine)
 	}
 	c.Standby = wanted
 	if !wanted {
@@ -37,7 +37,7 @@ func (s *Service) addStandbys(c *cache, shards []*shard) error {
 	}
 	addresses, err := s.take(len(shards), c.Port)
 	if err != nil {
-		return api.InsufficientCacheClusterCapacityFault.New("There are no addresses for the standby nodes: %v", err)
+		return api.InsufficientCacheClusterCapacityFault.New("Cannot allocate addresses for the standby nodes: %v", err)
 	}
 	for i, sh := range shards {
 		sh.LastNode++

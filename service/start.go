@@ -27,7 +27,7 @@ func (k *keeper) start(c *cache, sh *shard, n *node) {
 	m.begun = time.Now()
 	p, err := k.launch(c, sh, n, m)
 	if err != nil {
-		m.log.Error("the server cannot be started", "error", err)
+		m.log.Error("cannot start the server", "error", err)
 		m.sought, m.how = false, err.Error() // it may run without our having heard of it
 	} else {
 		if m.runs(p); n.Behind {

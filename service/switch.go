@@ -62,7 +62,7 @@ func (s *Service) switchEngine(ctx context.Context, in *api.SwitchEngineInput) (
 // switched gives the cache that is meant, if it can be copied to that engine. s.mu is held.
 func (s *Service) switched(in *api.SwitchEngineInput) (*cache, error) {
 	if (in.CacheClusterId == "") == (in.ReplicationGroupId == "") {
-		return nil, api.InvalidParameterCombinationException.New("Name a cache cluster or a replication group")
+		return nil, api.InvalidParameterCombinationException.New("Specify a cache cluster or a replication group")
 	}
 	c := s.groups.rows[strings.ToLower(in.ReplicationGroupId)]
 	if in.ReplicationGroupId != "" && c == nil {
@@ -73,21 +73,21 @@ func (s *Service) switched(in *api.SwitchEngineInput) (*cache, error) {
 		if c, n = s.clusterNamed(in.CacheClusterId); c == nil {
 			return nil, clusterNotFound(in.CacheClusterId)
 		} else if n != nil {
-			return nil, api.InvalidParameterCombinationException.New("%s is a node of replication group %s: name that", in.CacheClusterId, c.ID)
+			return nil, api.InvalidParameterCombinationException.New("%s is a node of replication group %s: specify the replication group", in.CacheClusterId, c.ID)
 		}
 	}
 	to := strings.ToLower(in.Engine)
 	switch {
 	case !slices.Contains([]string{engineRedis, engineValkey, engineMemcached}, to):
-		return nil, api.InvalidParameterValueException.New("%q is no engine: want redis, valkey or memcached", in.Engine)
+		return nil, api.InvalidParameterValueException.New("%q is not a valid engine: expected redis, valkey or memcached", in.Engine)
 	case c.memcached() == (to == engineMemcached):
-		return nil, api.InvalidParameterCombinationException.New("%s has the engine %s. ModifyReplicationGroup and ModifyCacheCluster switch between redis and valkey", c.ID, c.Engine)
+		return nil, api.InvalidParameterCombinationException.New("%s has the engine %s. Use ModifyReplicationGroup or ModifyCacheCluster to switch between redis and valkey", c.ID, c.Engine)
 	case c.Status != statusAvailable && c.Group:
 		return nil, busyGroup(c)
 	case c.Status != statusAvailable:
 		return nil, busyCluster(c)
 	case c.TLS || c.AtRest || len(c.Tokens) > 0 || len(c.Users) > 0:
-		return nil, api.InvalidParameterCombinationException.New("%s is protected by encryption or a password, which the other cache would not have", c.ID)
+		return nil, api.InvalidParameterCombinationException.New("%s is protected by encryption or a password, which the new cache would not have", c.ID)
 	case !c.memcached() && s.parameterOf(c, parameterNamed(c.Engine, renameCommands)) != "":
 		return nil, api.InvalidParameterCombinationException.New("%s has renamed commands, which the copy may need: reset %s and reboot it first", c.ID, renameCommands)
 	}
@@ -107,7 +107,7 @@ func (s *Service) surveyed(ctx context.Context, from, to *cache) (*api.SwitchEng
 	return out, nil
 }
 
-var errGone = errors.New("the cache is gone")
+var errGone = errors.New("the cache no longer exists")
 
 // stringsOf is the data of one cache for another one.
 func (s *Service) stringsOf(from, to *cache) transfer.Source {
@@ -197,7 +197,7 @@ func (s *Service) copyStrings(ctx context.Context, to *cache) error {
 		if err = copyAll(); err == nil || errors.Is(err, transfer.ErrFull) || errors.Is(err, errGone) {
 			return err
 		}
-		s.log.Warn("copying strings begins anew", "from", from.ID, "to", to.ID, "error", err)
+		s.log.Warn("restarting the copy of the strings", "from", from.ID, "to", to.ID, "error", err)
 		select {
 		case <-time.After(time.Second):
 		case <-ctx.Done():

@@ -33,7 +33,7 @@ func (s *Service) tidy() {
 			}
 			list, err := s.machineOf(id).nodes()
 			if err != nil {
-				s.log.Debug("a host does not say which nodes it has", "host", id, "error", err)
+				s.log.Debug("cannot list the nodes of a host", "host", id, "error", err)
 				continue
 			}
 			for _, node := range list {
@@ -41,7 +41,7 @@ func (s *Service) tidy() {
 					if key := id + " " + node; !before[key] {
 						astray[key] = true
 					} else if err := s.machineOf(id).lose(node); err != nil { // also one that was replaced: it may have writes that no other has
-						s.log.Error("what is left of a node cannot be removed", "node", node, "host", id, "error", err)
+						s.log.Error("cannot remove the leftover files of a node", "node", node, "host", id, "error", err)
 					}
 				}
 			}
@@ -75,6 +75,6 @@ func (s *Service) forgetHosts() {
 		if err == nil {
 			err = s.reign.h.member.Forget(id)
 		}
-		s.log.Warn("a host that has been away for long is forgotten until it comes back", "address", h.Address, "error", err)
+		s.log.Warn("removing a host that has been unreachable for a long time; it can rejoin", "address", h.Address, "error", err)
 	}
 }

@@ -32,7 +32,7 @@ func (s *Service) onTime(now time.Time) {
 			continue
 		}
 		if err := s.removeSnapshot(r); err != nil {
-			s.log.Error("an old snapshot cannot be removed", "snapshot", r.Name, "error", err)
+			s.log.Error("cannot remove an old snapshot", "snapshot", r.Name, "error", err)
 		}
 	}
 	for _, c := range s.caches() {
@@ -41,7 +41,7 @@ func (s *Service) onTime(now time.Time) {
 		}
 		r := &snapshot{Name: "automatic." + c.ID + now.Format("-2006-01-02-15-04"), Source: automated, Of: c}
 		if err := s.begin(r); err != nil {
-			s.log.Error("a snapshot cannot be begun", "snapshot", r.Name, "error", err)
+			s.log.Error("cannot start a snapshot", "snapshot", r.Name, "error", err)
 			continue
 		}
 		s.goOnSaving(r)

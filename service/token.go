@@ -27,13 +27,13 @@ func (c *cache) setToken(token, strategy string) error {
 	c.TokenSet = time.Now().UTC()
 	if strategy == "DELETE" {
 		if token != "" {
-			return api.InvalidParameterCombinationException.New("DELETE takes no AuthToken")
+			return api.InvalidParameterCombinationException.New("AuthToken must not be specified with the strategy DELETE")
 		}
 		c.Tokens = nil
 		return nil
 	}
 	if token == "" { // Terraform asks for it with a group that it has just imported, and takes these words for success
-		return api.InvalidParameterCombinationException.New("No modifications were requested: %s needs an AuthToken", strategy)
+		return api.InvalidParameterCombinationException.New("No modifications were requested: %s requires an AuthToken", strategy)
 	}
 	if err := c.checkToken(token); err != nil {
 		return err
@@ -54,7 +54,7 @@ func (c *cache) checkToken(token string) error {
 		return api.InvalidParameterValueException.New("The AUTH token is only supported when encryption-in-transit is enabled")
 	}
 	if !secret(token) {
-		return api.InvalidParameterValueException.New("Invalid AuthToken provided. It has 16 to 128 characters, all of them printable ASCII and none a blank.")
+		return api.InvalidParameterValueException.New("Invalid AuthToken provided. It must have 16 to 128 printable ASCII characters and no spaces.")
 	}
 	return nil
 }
@@ -63,7 +63,7 @@ func (c *cache) checkToken(token string) error {
 func (c *cache) wantsToken() bool { return len(c.Tokens) > 0 && len(c.Users) == 0 }
 
 func tokenAndUsers() error {
-	return api.InvalidParameterCombinationException.New("A group has an AUTH token or users, not both: RemoveUserGroups goes with a new token")
+	return api.InvalidParameterCombinationException.New("A group cannot have both an AUTH token and user groups: specify RemoveUserGroups with the new token")
 }
 
 func usersInClear() error {

@@ -78,7 +78,7 @@ func (s *Service) publishAs(arn, subject string, textFor func(protocol string) s
 	t := s.topicOf(arn)
 	s.mu.Unlock()
 	if t == nil {
-		return "", fmt.Errorf("there is no topic %s", arn)
+		return "", fmt.Errorf("topic %s not found", arn)
 	}
 	m := subscriber.Message{
 		ID: api.NewID(), Topic: arn, Subject: subject, Attributes: attributes, At: time.Now(), Version: t.Signature, Leave: s.options.URL + "/console/alarms",
@@ -126,7 +126,7 @@ func (s *Service) notify(c *cache, id, text string) {
 			select {
 			case s.notices <- notice{c.Topic, fmt.Sprintf("{%q:%q}", "ElastiCache:"+n.name, id)}:
 			default:
-				s.log.Warn("a cache's topic is not told of an event: too many are waiting", "cache", c.ID, "event", text)
+				s.log.Warn("dropped an event notification: the queue is full", "cache", c.ID, "event", text)
 			}
 			return
 		}
@@ -139,7 +139,7 @@ func (s *Service) tellTopics() {
 		select {
 		case n := <-s.notices:
 			if err := s.Publish(n.topic, "ElastiCache Notification", n.text); err != nil {
-				s.log.Debug("a cache's topic is not told of an event", "event", n.text, "error", err)
+				s.log.Debug("cannot publish an event to the cache's topic", "event", n.text, "error", err)
 			}
 		case <-s.ctx.Done():
 			return

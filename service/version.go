@@ -52,7 +52,7 @@ func (c *cache) checkUpgrade(to *version) error {
 func versionOf(engine, asked string) (*version, error) {
 	latest := defaultVersion(engine)
 	if latest == nil {
-		return nil, api.InvalidParameterValueException.New("%q is no engine: want redis, valkey or memcached", engine)
+		return nil, api.InvalidParameterValueException.New("%q is not a valid engine: expected redis, valkey or memcached", engine)
 	}
 	if asked == "" {
 		return latest, nil
@@ -74,7 +74,7 @@ func versionOf(engine, asked string) (*version, error) {
 			known = append(known, v.version)
 		}
 	}
-	return nil, api.InvalidParameterValueException.New("Cannot find version %s for %s; there are %s", asked, engine, strings.Join(known, ", "))
+	return nil, api.InvalidParameterValueException.New("Cannot find version %s for %s; available versions: %s", asked, engine, strings.Join(known, ", "))
 }
 
 // told is the version as callers see it: what they asked for where that is more exact, and never a pattern such as 7.x, which they could not read.

@@ -24,7 +24,7 @@ func (s *Service) checkZones(zones ...string) error {
 		letter, here := strings.CutPrefix(z, s.options.Region)
 		here = here && len(letter) == 1 || s.reign != nil && z == s.reign.h.at.Zone // one host is in all zones
 		if z != "" && !slices.Contains(known, z) && (s.several() || !here) {
-			return api.InvalidParameterValueException.New("%s is not a valid availability zone. There are %s.", z, strings.Join(slices.Compact(slices.Clone(known)), ", "))
+			return api.InvalidParameterValueException.New("%s is not a valid availability zone. Valid zones: %s.", z, strings.Join(slices.Compact(slices.Clone(known)), ", "))
 		}
 	}
 	return nil
@@ -55,17 +55,17 @@ func (s *Service) zonesFor(c *cache, count int, w spread) ([]string, error) {
 	}
 	switch {
 	case w.mode == crossZones && !c.memcached():
-		return nil, api.InvalidParameterCombinationException.New("AZMode is for memcached. A replication group has nodes in several zones.")
+		return nil, api.InvalidParameterCombinationException.New("AZMode is supported only for memcached. Use a replication group for nodes in several zones.")
 	case w.all != "" && len(w.each) > 0:
 		return nil, api.InvalidParameterCombinationException.New("Use PreferredAvailabilityZone or PreferredAvailabilityZones, not both.")
 	case len(w.each) > 0 && len(w.each) != count:
 		return nil, api.InvalidParameterCombinationException.New("Must specify the same number of preferred availability zones as requested number of nodes.")
 	case w.mode == crossZones && len(c.Shards)+count < 2:
-		return nil, api.InvalidParameterCombinationException.New("AZMode cross-az needs more than one node.")
+		return nil, api.InvalidParameterCombinationException.New("AZMode cross-az requires more than one node.")
 	case w.mode == crossZones && (w.all != "" || before == 0 && len(distinct) == 1):
-		return nil, api.InvalidParameterCombinationException.New("AZMode is cross-az, and one availability zone is named for all nodes.")
+		return nil, api.InvalidParameterCombinationException.New("AZMode is cross-az, but all nodes are in one availability zone.")
 	case w.mode == singleZone && (before > 1 || len(distinct) > 1):
-		return nil, api.InvalidParameterCombinationException.New("AZMode is single-az, and the nodes are in several availability zones.")
+		return nil, api.InvalidParameterCombinationException.New("AZMode is single-az, but the nodes are in several availability zones.")
 	case len(w.each) > 0:
 		return w.each, nil
 	}

@@ -36,7 +36,7 @@ func on(t *testing.T, hosts []*host, id string) (h *host, others []*host) {
 func TestLostHost(t *testing.T) {
 	hosts := newHosts(t, "a b c")
 	if _, err := hosts[2].Ask("CreateReplicationGroup", "ReplicationGroupId=wide", "ReplicationGroupDescription=for a test", "CacheNodeType=cache.t4g.micro", "NumCacheClusters=4"); err == nil ||
-		!strings.Contains(err.Error(), "InsufficientCacheClusterCapacity: The 4 nodes of a shard need as many hosts") {
+		!strings.Contains(err.Error(), "InsufficientCacheClusterCapacity: The 4 nodes of a shard need one host each") {
 		t.Error(err)
 	}
 	hosts[1].Must("CreateReplicationGroup", "ReplicationGroupId=shop", "ReplicationGroupDescription=for a test", "CacheNodeType=cache.t4g.micro", "NumCacheClusters=3",

@@ -20,7 +20,7 @@ func leading(t *testing.T, hosts []*host) (leader *host) {
 		last := ""
 		for _, h := range hosts {
 			for line := range strings.Lines(h.log.String()) {
-				if strings.Contains(line, "this host leads the service") && line > last {
+				if strings.Contains(line, "this host is now the leader of the service") && line > last {
 					leader, last = h, line
 				}
 			}

@@ -66,7 +66,7 @@ func TestMetricsAndAlarms(t *testing.T) {
 	}
 	const topic = "arn:aws:sns:us-east-1:000000000000:oncall"
 	subscription := []string{topics, "TopicArn=" + topic, "Protocol=http", "Endpoint=" + address + "/alarms"}
-	if _, err := s.Ask("Subscribe", subscription...); err == nil || !strings.Contains(err.Error(), "has not allowed") {
+	if _, err := s.Ask("Subscribe", subscription...); err == nil || !strings.Contains(err.Error(), "is not allowed: the operator must add it") {
 		t.Errorf("an address that nobody has allowed: %v", err)
 	}
 	if err := os.WriteFile(s.dir+"/subscribers", []byte(address+"\n"), 0o600); err != nil {

@@ -65,7 +65,7 @@ func TestSwitchEngine(t *testing.T) {
 	}
 	keys, left := s.left("ReplicationGroupId=shop", "Engine=memcached")
 	for _, want := range []string{`1 type list, "queue"`, `1 name empty, or with spaces or control characters, "a b"`, `1 name longer than 250 bytes, "kkkkkkkkkk"`,
-		`1 value over the limit of 1048576 bytes, "long"`, `1 in another database than 0, "db1"`} {
+		`1 value over the limit of 1048576 bytes, "long"`, `1 in a database other than 0, "db1"`} {
 		if !strings.Contains(left, want+"\n") {
 			t.Errorf("%s is missing in\n%s", want, left)
 		}
@@ -136,7 +136,7 @@ func TestSwitchEngineWithoutRoom(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Must("SwitchEngine", "ReplicationGroupId=shop", "Engine=memcached", "CacheNodeType=cache.my.small")
-	s.failed("shop", "too small")
+	s.failed("shop", "does not fit into the new cache")
 	s.eventually(front, "key24", strings.Repeat("v", 1_000_000))
 	s.Must("DeleteCacheCluster", "CacheClusterId=shop")
 	harness.Eventually(t, harness.Patience, "the cluster is gone", func() (bool, string) { return len(s.servers()) == 1, fmt.Sprint(s.servers()) })

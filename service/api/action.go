@@ -89,9 +89,9 @@ func (t Table) check(m *Model) {
 		a := m.Find(name)
 		switch {
 		case a == nil:
-			panic(fmt.Sprintf("api: a function answers %s, which is no action of %s", name, m.Name))
+			panic(fmt.Sprintf("api: a handler is registered for %s, which is not an action of %s", name, m.Name))
 		case h.in != a.In || h.out != a.Out:
-			panic(fmt.Sprintf("api: the function of %s takes %v and gives %v, not %v and %v", name, h.in, h.out, a.In, a.Out))
+			panic(fmt.Sprintf("api: the handler of %s takes %v and returns %v, not %v and %v", name, h.in, h.out, a.In, a.Out))
 		}
 	}
 }

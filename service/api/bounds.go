@@ -7,7 +7,9 @@ const (
 	maxTokens = 4 * maxValues // values with their names and the lists and structures around them
 )
 
-func tooManyValues() error { return requestTooLarge.New("A request may have %d values.", maxValues) }
+func tooManyValues() error {
+	return requestTooLarge.New("A request can have at most %d values.", maxValues)
+}
 
 // jsonTokens counts the commas and opening brackets outside of strings.
 func jsonTokens(body []byte) (n int) {

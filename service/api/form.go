@@ -37,7 +37,7 @@ func decodeForm(form url.Values, into any) error {
 			continue
 		}
 		if len(form[name]) > 1 {
-			return InvalidParameterValueException.New("The parameter %s is there %d times.", name, len(form[name]))
+			return InvalidParameterValueException.New("The parameter %s is specified %d times.", name, len(form[name]))
 		}
 		list = append(list, parameter{name, name, form[name][0]})
 	}
@@ -99,7 +99,7 @@ func decodeList(v reflect.Value, m Member, list []parameter) error {
 		index, below := below.next()
 		number, err := strconv.Atoi(index)
 		if err != nil || word != m.Item && word != "member" {
-			return InvalidParameterValueException.New("The parameter %s is a list: its elements are called %s.%s.1 and so on.", strconv.Quote(p.name), m.Name, m.Item)
+			return InvalidParameterValueException.New("The parameter %s is a list: name its elements %s.%s.1 and so on.", strconv.Quote(p.name), m.Name, m.Item)
 		}
 		elements[number] = append(elements[number], below)
 	}
@@ -201,7 +201,7 @@ func setValue(v reflect.Value, text string) (wanted string) {
 		}
 		n, err := strconv.ParseInt(text, 10, size)
 		if err != nil {
-			return "a whole number"
+			return "an integer"
 		}
 		v.SetInt(n)
 	case reflect.Bool:

@@ -44,16 +44,16 @@ func (s *Server) admit(r *http.Request, body []byte) error {
 func checkLocal(r *http.Request) error {
 	peer, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil || !peer.Addr().Unmap().IsLoopback() {
-		return accessDenied.New("Without keys this service answers only to the machine that it runs on. Configure keys to call it from elsewhere.")
+		return accessDenied.New("Without access keys, this service accepts only local requests. Configure access keys to call it from other machines.")
 	}
 	if page.Proxied(r) {
-		return accessDenied.New("Without keys this service does not answer requests that came through a proxy. Configure keys to call it from elsewhere.")
+		return accessDenied.New("Without access keys, this service rejects requests that came through a proxy. Configure access keys to call it from other machines.")
 	}
 	if !loopbackHost(r.Host) {
-		return accessDenied.New("Without keys this service answers only under localhost and 127.0.0.1, not as %q.", r.Host)
+		return accessDenied.New("Without access keys, this service accepts only the host names localhost and 127.0.0.1, not %q.", r.Host)
 	}
 	if err := http.NewCrossOriginProtection().Check(r); err != nil {
-		return accessDenied.New("A page of another site may not call this service.")
+		return accessDenied.New("Cross-site requests are not allowed.")
 	}
 	return nil
 }
@@ -107,22 +107,22 @@ func (s *Server) checkSignature(r *http.Request, body []byte, now time.Time) err
 	}
 	a, ok := parseAuthorization(header)
 	if !ok {
-		return incompleteSignature.New("The Authorization header is not a whole signature of version 4.")
+		return incompleteSignature.New("The Authorization header is not a complete Signature Version 4 header.")
 	}
 	secret, ok := s.options.Keys[a.key]
 	if !ok {
-		return invalidClientToken.New("The access key %q is not one of this service.", a.key)
+		return invalidClientToken.New("Unknown access key %q.", a.key)
 	}
 	date := r.Header.Get("X-Amz-Date")
 	at, err := time.Parse(dateForm, date)
 	if err != nil || date[:8] != a.scope[0] || !slices.Contains(a.headers, "x-amz-date") {
-		return incompleteSignature.New("The X-Amz-Date header is missing, not signed, or of another day than the credential.")
+		return incompleteSignature.New("The X-Amz-Date header is missing, is not signed, or does not match the date of the credential.")
 	}
 	if skew := now.Sub(at); skew.Abs() > clockSkew {
-		return requestExpired.New("The request is of %s, and it is %s here: the clocks differ too much.", date, now.UTC().Format(dateForm))
+		return requestExpired.New("The request time is %s, but the server time is %s: the clock skew is too large.", date, now.UTC().Format(dateForm))
 	}
 	if !hmac.Equal(a.sum, signature(r, body, a, secret, date)) {
-		return signatureDoesNotMatch.New("The signature is not that of this request with the secret of the access key %s.", a.key)
+		return signatureDoesNotMatch.New("The request signature does not match. Check the secret of access key %s.", a.key)
 	}
 	return nil
 }

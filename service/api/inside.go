@@ -38,7 +38,7 @@ func (s *Server) inside(version, action string) (served, *Action, error) {
 	}
 	a := of.model.Find(action)
 	if a == nil {
-		err = invalidAction.New("%s has no action %q here.", of.model.Name, action)
+		err = invalidAction.New("%s does not support the action %q.", of.model.Name, action)
 	}
 	return of, a, err
 }

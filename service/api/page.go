@@ -72,7 +72,7 @@ func (p *Paging) cut(in, out any) error {
 	}
 	entries, next, ok := Page(entries, sortKey, marker, limit)
 	if !ok {
-		return InvalidParameterValueException.New("The parameter %s is not one that this service gave: %s.", p.Marker, strconv.Quote(marker))
+		return InvalidParameterValueException.New("The parameter %s is not a token that this service returned: %s.", p.Marker, strconv.Quote(marker))
 	}
 	to.FieldByName(p.Marker).SetString(next)
 	list.Set(reflect.Append(reflect.MakeSlice(list.Type(), 0, len(entries)), entries...))

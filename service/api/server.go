@@ -87,7 +87,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, form *wire, mode
 	// Pages of other sites can make a browser GET anything, without a word about where the request is from.
 	if r.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)
-		return nil, wrongMethod.New("This is the API of ElastiCache, for aws --endpoint-url and its like. Its requests are POSTs.")
+		return nil, wrongMethod.New("This is an ElastiCache API endpoint for clients such as aws --endpoint-url. It accepts POST requests.")
 	}
 	patience := http.NewResponseController(w) // what it does not support, tests do not need
 	_ = patience.SetReadDeadline(time.Now().Add(requestPatience))
@@ -96,9 +96,9 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, form *wire, mode
 	if err != nil {
 		var long *http.MaxBytesError
 		if errors.As(err, &long) {
-			return nil, requestTooLarge.New("A request may have %d bytes.", maxRequest)
+			return nil, requestTooLarge.New("A request can have at most %d bytes.", maxRequest)
 		}
-		return nil, malformedQuery.New("The request ended early: %v", err)
+		return nil, malformedQuery.New("The request body is incomplete: %v", err)
 	}
 	if err := s.admit(r, body); err != nil {
 		return nil, err
@@ -114,7 +114,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, form *wire, mode
 	*model = asked.model
 	a := asked.model.Find(name)
 	if a == nil {
-		return nil, invalidAction.New("%s has no action %q here.", asked.model.Name, name)
+		return nil, invalidAction.New("%s does not support the action %q.", asked.model.Name, name)
 	}
 	in, err := a.read(input)
 	if err != nil {
@@ -142,15 +142,15 @@ func (s *Server) find(of, action string) (served, error) {
 			return one, nil
 		}
 	}
-	return served{}, invalidAction.New("This service has no API %q. It has version %s of ElastiCache's.", of, ElastiCache.Version)
+	return served{}, invalidAction.New("Unknown API %q. This service implements ElastiCache API version %s.", of, ElastiCache.Version)
 }
 
 // call has the action's function answer. One that panics costs only its own caller an answer.
 func (s *Server) call(ctx context.Context, of served, a *Action, in any) (out any, err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			s.options.Log.Error("an API request met a mistake in the program", "action", a.Name, "panic", r, "stack", string(debug.Stack()))
-			out, err = nil, internalFailure.New("%s met a mistake in the program, which is in its log.", a.Name)
+			s.options.Log.Error("internal error in an API request", "action", a.Name, "panic", r, "stack", string(debug.Stack()))
+			out, err = nil, internalFailure.New("%s failed with an internal error: see the service log.", a.Name)
 		}
 	}()
 	if h, ok := of.table[a.Name]; ok {

@@ -24,10 +24,10 @@ var nothings = map[string]nothing{
 func unanswered(m *Model, a *Action, in any) (any, error) {
 	none, ok := nothings[a.Name]
 	if !ok {
-		return nil, notImplemented.New("cachesrv does not have %s of %s. docs/service-actions.md lists what it has.", a.Name, m.Name)
+		return nil, notImplemented.New("cachesrv does not implement %s of %s. See docs/service-actions.md for the supported actions.", a.Name, m.Name)
 	}
 	if asked := reflect.ValueOf(in).Elem().FieldByName(none.name).String(); asked != "" {
-		return nil, none.fault.New("There is no %s %q.", none.name, asked)
+		return nil, none.fault.New("The %s %q does not exist.", none.name, asked)
 	}
 	return reflect.New(a.Out).Interface(), nil
 }

@@ -84,7 +84,7 @@ var decodeCBOR, _ = cbor.DecOptions{DefaultMapType: reflect.TypeFor[map[string]a
 func readCBOR(r *http.Request, body []byte) (target, action string, input url.Values, err error) {
 	path := strings.Split(r.URL.Path, "/")
 	if len(path) != 5 || path[1] != "service" || path[3] != "operation" {
-		return "", "", nil, invalidAction.New("The path %q names no service and operation.", r.URL.Path)
+		return "", "", nil, invalidAction.New("The path %q does not name a service and an operation.", r.URL.Path)
 	}
 	if cborTokens(body) > maxTokens {
 		return "", "", nil, tooManyValues()
@@ -118,13 +118,13 @@ type flattener struct {
 
 func (f *flattener) add(name string, value any, depth int) error {
 	if depth > maxDepth {
-		return serialization.New("The input is nested more than %d times.", maxDepth)
+		return serialization.New("The input is nested more than %d levels deep.", maxDepth)
 	}
 	if len(f.form) >= maxValues {
 		return tooManyValues()
 	}
 	if f.names += len(name); f.names > maxNames {
-		return serialization.New("The names of all members take more than %d bytes.", maxNames)
+		return serialization.New("The member names exceed %d bytes in total.", maxNames)
 	}
 	switch value := value.(type) {
 	case nil:

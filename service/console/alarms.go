@@ -30,12 +30,12 @@ type alarmRow struct {
 func (a alarmRow) Bad() bool { return a.State == states["ALARM"] }
 
 // states are those of alarms, as people read them.
-var states = map[string]string{"OK": "ok", "ALARM": "alarm", "INSUFFICIENT_DATA": "no figures"}
+var states = map[string]string{"OK": "ok", "ALARM": "alarm", "INSUFFICIENT_DATA": "no data"}
 
 // measures are what most alarms are about: a statistic and a metric.
 var measures = [][2]string{
-	{"Maximum DatabaseMemoryUsagePercentage", "Memory in use, %"}, {"Maximum EngineCPUUtilization", "Processor, %"}, {"Sum Evictions", "Evictions a minute"}, {"Minimum CacheHitRate", "Hit rate, %"},
-	{"Maximum ReplicationLag", "Seconds behind the primary"}, {"Maximum CurrConnections", "Clients of a node"}, {"Average GetTypeCmdsLatency", "Microseconds for a read"},
+	{"Maximum DatabaseMemoryUsagePercentage", "Memory usage (%)"}, {"Maximum EngineCPUUtilization", "CPU utilization (%)"}, {"Sum Evictions", "Evictions per minute"}, {"Minimum CacheHitRate", "Hit rate (%)"},
+	{"Maximum ReplicationLag", "Replication lag (s)"}, {"Maximum CurrConnections", "Connections per node"}, {"Average GetTypeCmdsLatency", "Read latency (µs)"},
 }
 
 var signs = map[string]string{"GreaterThanThreshold": "above", "GreaterThanOrEqualToThreshold": "at or above", "LessThanThreshold": "below", "LessThanOrEqualToThreshold": "at or below"}

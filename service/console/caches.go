@@ -278,13 +278,13 @@ func factsOf(c *api.CacheCluster) [][2]string {
 	case rest:
 		encryption = "at rest"
 	}
-	facts := [][2]string{{"Encryption", encryption}, {"Maintenance, UTC", c.PreferredMaintenanceWindow}}
+	facts := [][2]string{{"Encryption", encryption}, {"Maintenance window (UTC)", c.PreferredMaintenanceWindow}}
 	if p := c.CacheParameterGroup; p != nil {
 		name := p.CacheParameterGroupName
 		if len(p.CacheNodeIdsToReboot) > 0 {
-			name += ", from the next restart on"
+			name += ", pending reboot"
 		}
-		facts = append(facts, [2]string{"Parameters", name})
+		facts = append(facts, [2]string{"Parameter group", name})
 	}
 	return facts
 }

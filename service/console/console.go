@@ -82,7 +82,7 @@ type visit struct {
 	done, problem string
 }
 
-var errNoPage = errors.New("There is no such page.") //nolint:staticcheck // it is shown as it is
+var errNoPage = errors.New("Page not found.") //nolint:staticcheck // it is shown as it is
 
 // visited runs a page's function for everybody who may call the API.
 func (c *Console) visited(show func(*visit) error) http.HandlerFunc {
@@ -95,7 +95,7 @@ func (c *Console) visited(show func(*visit) error) http.HandlerFunc {
 		v := &visit{Console: c, w: w, r: r, by: by}
 		if err := show(v); err != nil {
 			v.problem = told(err)
-			v.show("problem", page.View{Title: "Not done", Status: http.StatusNotFound})
+			v.show("problem", page.View{Title: "Request failed", Status: http.StatusNotFound})
 		}
 	}
 }
@@ -116,7 +116,7 @@ func (c *Console) logIn(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if failure != "" {
-		c.askLogin(w, http.StatusUnauthorized, "The service does not know this access key with this secret.")
+		c.askLogin(w, http.StatusUnauthorized, "Wrong access key or secret.")
 		return
 	}
 	c.logins.Begin(w, r, key)
@@ -198,7 +198,7 @@ func (v *visit) act() (made bool, err error) {
 			return false, err
 		}
 		if v.done = did[action]; v.done == "" {
-			v.done = "It is done."
+			v.done = "Done."
 		}
 	}
 	return strings.HasPrefix(v.done, "The cache is being"), nil
@@ -206,13 +206,13 @@ func (v *visit) act() (made bool, err error) {
 
 // did says what has happened, or begun.
 var did = map[string]string{
-	"CreateReplicationGroup": "The cache is being made.", "CreateCacheCluster": "The cache is being made.",
+	"CreateReplicationGroup": "The cache is being created.", "CreateCacheCluster": "The cache is being created.",
 	"DeleteReplicationGroup": "The cache is being deleted.", "DeleteCacheCluster": "The cache is being deleted.",
-	"ModifyReplicationGroup": "The change has begun.", "ModifyCacheCluster": "The change has begun.",
-	"ModifyReplicationGroupShardConfiguration": "The change has begun.", "IncreaseReplicaCount": "The change has begun.", "DecreaseReplicaCount": "The change has begun.",
-	"TestFailover": "The primary is ended, and a replica takes its place.", "CreateSnapshot": "The backup has begun.", "DeleteSnapshot": "The backup is deleted.",
-	"RestoreReplicationGroupToPointInTime": "The data is being brought back.",
-	"PutScalingPolicy":                     "The cache scales by itself.", "DeregisterScalableTarget": "The cache no longer scales by itself.",
-	"PutMetricAlarm": "The alarm is set. It is looked at each minute.", "DeleteAlarms": "The alarm is deleted.",
-	"CreateTopic": "The topic is there.", "Subscribe": "The subscriber hears of it from now on.", "Unsubscribe": "The subscriber hears no more of it.", "DeleteTopic": "The topic is deleted.",
+	"ModifyReplicationGroup": "Modification started.", "ModifyCacheCluster": "Modification started.",
+	"ModifyReplicationGroupShardConfiguration": "Modification started.", "IncreaseReplicaCount": "Modification started.", "DecreaseReplicaCount": "Modification started.",
+	"TestFailover": "Failover test started: a replica replaces the primary.", "CreateSnapshot": "Backup started.", "DeleteSnapshot": "Backup deleted.",
+	"RestoreReplicationGroupToPointInTime": "Restore started.",
+	"PutScalingPolicy":                     "Auto scaling enabled.", "DeregisterScalableTarget": "Auto scaling disabled.",
+	"PutMetricAlarm": "Alarm saved. It is evaluated every minute.", "DeleteAlarms": "Alarm deleted.",
+	"CreateTopic": "Topic created.", "Subscribe": "Subscription created.", "Unsubscribe": "Subscription removed.", "DeleteTopic": "Topic deleted.",
 }

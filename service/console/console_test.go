@@ -157,20 +157,20 @@ func TestPages(t *testing.T) {
 		{"/cache?kind=group&id=cache-with-a-name-007&past=week", nil, 200, "<b>week</b>"},
 		{"/cache?kind=group&id=cache-with-a-name-007", nil, 200, "&lt;i&gt;much to do&lt;/i&gt;"},
 		{"/cache?kind=group&id=cache-with-a-name-007", url.Values{"Version": {"2016-02-06"}, "Action": {"RegisterScalableTarget", "PutScalingPolicy"}, "ServiceNamespace": {"elasticache"}, "ResourceId": {"replication-group/a"},
-			"ScalableDimension": {"elasticache:replication-group:Replicas"}, "PolicyName": {"console"}, "MinCapacity": {"1"}, "MaxCapacity": {"4"}, "TargetTrackingScalingPolicyConfiguration.TargetValue": {"55"}}, 200, "The cache scales by itself."},
+			"ScalableDimension": {"elasticache:replication-group:Replicas"}, "PolicyName": {"console"}, "MinCapacity": {"1"}, "MaxCapacity": {"4"}, "TargetTrackingScalingPolicyConfiguration.TargetValue": {"55"}}, 200, "Auto scaling enabled."},
 		{"/alarms", url.Values{"Version": {"2010-08-01"}, "Action": {"PutMetricAlarm"}, "AlarmName": {"<full>"}, "Namespace": {"AWS/ElastiCache"}, "Period": {"60"}, "Cache": {"ReplicationGroupId/cache-with-a-name-007"},
 			"Measure": {"Maximum DatabaseMemoryUsagePercentage"}, "ComparisonOperator": {"GreaterThanThreshold"}, "Threshold": {"90"}, "EvaluationPeriods": {"5"}, "AlarmActions.member.1": {""}}, 200, "&lt;full&gt;"},
 		{"/alarms", nil, 200, "DatabaseMemoryUsagePercentage above 90 for 5 min"},
 		{"/cache?kind=group&id=cache-with-a-name-007", nil, 200, "&lt;script&gt;alert(1)&lt;/script&gt;"},
 		{"/cache?kind=group&id=cache-with-a-name-007", nil, 200, "&lt;b&gt;it is made&lt;/b&gt;"},
-		{"/cache?kind=group&id=nosuch", nil, 404, "There is no such page."},
+		{"/cache?kind=group&id=nosuch", nil, 404, "Page not found."},
 		{"/events", nil, 200, "&lt;b&gt;it is made&lt;/b&gt;"},
-		{"/hosts", nil, 200, "1234 of 4000 MB left"},
+		{"/hosts", nil, 200, "1234 of 4000 MB free"},
 		{"/create", url.Values{"Action": {"CreateReplicationGroup"}, "ReplicationGroupId": {"taken"}, "ReplicationGroupDescription": {"d"}}, 400, "The name &lt;taken&gt; is taken."},
 		{"/create", url.Values{"Action": {"CreateReplicationGroup"}, "ReplicationGroupId": {"taken"}, "ReplicationGroupDescription": {"d"}, "TransitEncryptionEnabled": {"true"}}, 400, `value="true" selected>yes`}, // what was chosen stays
 		{"/create", url.Values{"Action": {"CreateReplicationGroup"}, "ReplicationGroupId": {"x"}}, 400, "ReplicationGroupDescription must be provided"},
-		{"/create", url.Values{"Action": {"Nonsense"}}, 400, "no action"},
-		{"/create", url.Values{"Action": {"CreateReplicationGroup"}, "ReplicationGroupId": {" new "}, "ReplicationGroupDescription": {"d"}, "NumCacheClusters": {"3"}, "SnapshotName": {""}}, 200, "The cache is being made."},
+		{"/create", url.Values{"Action": {"Nonsense"}}, 400, "does not support the action"},
+		{"/create", url.Values{"Action": {"CreateReplicationGroup"}, "ReplicationGroupId": {" new "}, "ReplicationGroupDescription": {"d"}, "NumCacheClusters": {"3"}, "SnapshotName": {""}}, 200, "The cache is being created."},
 	} {
 		w := visitor(c, test.path, test.form)
 		if body := w.Body.String(); w.Code != test.status || !strings.Contains(body, test.has) || len(body) > 150_000 {

@@ -32,10 +32,10 @@ var (
 
 var (
 	memory    = picture{"Memory, fullest node", inPercent, 100, []line{{"", "mDatabaseMemoryUsagePercentage"}}}
-	removed   = picture{"Removed", aSecond, 1, []line{{"evicted", "sEvictions/PERIOD(sEvictions)"}, {"expired", "sReclaimed/PERIOD(sReclaimed)"}}}
-	clients   = picture{"Clients", inCounts, 5, []line{{"", "60*sCurrConnections/PERIOD(sCurrConnections)"}}}
+	removed   = picture{"Evictions and expirations", aSecond, 1, []line{{"evicted", "sEvictions/PERIOD(sEvictions)"}, {"expired", "sReclaimed/PERIOD(sReclaimed)"}}}
+	clients   = picture{"Connections", inCounts, 5, []line{{"", "60*sCurrConnections/PERIOD(sCurrConnections)"}}}
 	network   = picture{"Network", bytesIn, 1024, []line{{"out", "sNetworkBytesOut/PERIOD(sNetworkBytesOut)"}, {"in", "sNetworkBytesIn/PERIOD(sNetworkBytesIn)"}}}
-	processor = picture{"Processor, busiest node", inPercent, 10, []line{{"", "mEngineCPUUtilization"}}}
+	processor = picture{"CPU, busiest node", inPercent, 10, []line{{"", "mEngineCPUUtilization"}}}
 )
 
 // pictures are by whether the engine is memcached.

@@ -231,7 +231,7 @@ func within(e *Event, start, end int64) bool {
 // pattern reads a filter of words, "several words" and -words that must not be there.
 func pattern(text string) (func(message string) bool, error) {
 	if strings.ContainsAny(text[:min(1, len(text))], "{[%?") {
-		return nil, invalid.New("This service filters by words alone, and not by %s", text)
+		return nil, invalid.New("Filter patterns support only plain terms, not %s", text)
 	}
 	type word struct {
 		text string

@@ -77,7 +77,7 @@ func OpenAlarms(path string, answers *Answers, tell func(kind, id, text string))
 	if err != nil {
 		a.list = nil
 		aside := path + ".damaged"
-		return a, errors.Join(failed, fmt.Errorf("%s cannot be read, and becomes %s: %w", path, aside, err), os.Rename(path, aside))
+		return a, errors.Join(failed, fmt.Errorf("%s cannot be read and is renamed to %s: %w", path, aside, err), os.Rename(path, aside))
 	}
 	return a, failed
 }
@@ -157,7 +157,7 @@ func (a *Alarms) switchTo(list []*alarm) error {
 			continue
 		}
 		if kind, id := sourceOf(one); id != "" {
-			a.tell(kind, id, fmt.Sprintf("Alarm %s went from %s to %s: %s", one.AlarmName, old[i].StateValue, one.StateValue, one.StateReason))
+			a.tell(kind, id, fmt.Sprintf("Alarm %s changed from %s to %s: %s", one.AlarmName, old[i].StateValue, one.StateValue, one.StateReason))
 		}
 		failed = errors.Join(failed, a.act(old[i], one))
 	}
@@ -253,13 +253,13 @@ func (a *Alarms) judge(one *alarm, now time.Time) (state, reason string, err err
 	case breaching >= enough && last.At.IsZero():
 		return stateAlarm, fmt.Sprintf("%d of %d periods have no value, which counts as a breach.", missing, periods), nil
 	case breaching >= enough:
-		return stateAlarm, fmt.Sprintf("%d of %d periods were %s %v, the last with %v.", breaching, periods, comparison.words, *one.Threshold, last.Value), nil
+		return stateAlarm, fmt.Sprintf("%d of %d periods were %s %v; the latest value was %v.", breaching, periods, comparison.words, *one.Threshold, last.Value), nil
 	case len(points) == 0 && one.TreatMissingData == missingSkipped:
 		return stateUnknown, fmt.Sprintf("None of %d periods has a value.", periods), nil
 	case len(points) == 0 && one.TreatMissingData == missingIgnored, breaching > 0 && breaching == len(points) && one.TreatMissingData != missingIsFine:
 		return one.StateValue, one.StateReason, nil // too little is known to change anything
 	}
-	return stateOK, fmt.Sprintf("%d of %d periods were %s %v, and %d make an alarm.", breaching, periods, comparison.words, *one.Threshold, enough), nil
+	return stateOK, fmt.Sprintf("%d of %d periods were %s %v; the alarm requires %d.", breaching, periods, comparison.words, *one.Threshold, enough), nil
 }
 
 // resultOf is the query whose result is compared, "" if that is not one.

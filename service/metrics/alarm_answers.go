@@ -41,7 +41,7 @@ func (a *Alarms) putMetricAlarm(_ context.Context, in *cloudwatch.PutMetricAlarm
 	one := &alarm{Labels: in.Tags, MetricAlarm: cloudwatch.MetricAlarm{
 		AlarmName: in.AlarmName, AlarmArn: "arn:aws:cloudwatch:" + a.answers.region() + ":000000000000:alarm:" + in.AlarmName, AlarmDescription: in.AlarmDescription, AlarmConfigurationUpdatedTimestamp: now,
 		ActionsEnabled: new(in.ActionsEnabled == nil || *in.ActionsEnabled), OKActions: append([]string{}, in.OKActions...), AlarmActions: append([]string{}, in.AlarmActions...), InsufficientDataActions: append([]string{}, in.InsufficientDataActions...),
-		StateValue: stateUnknown, StateReason: "It has not been evaluated yet.", StateUpdatedTimestamp: now, StateTransitionedTimestamp: now,
+		StateValue: stateUnknown, StateReason: "The alarm has not been evaluated yet.", StateUpdatedTimestamp: now, StateTransitionedTimestamp: now,
 		MetricName: in.MetricName, Namespace: in.Namespace, Statistic: in.Statistic, ExtendedStatistic: in.ExtendedStatistic, Dimensions: in.Dimensions, Period: in.Period, Unit: in.Unit,
 		EvaluationPeriods: in.EvaluationPeriods, DatapointsToAlarm: in.DatapointsToAlarm, Threshold: in.Threshold, ComparisonOperator: in.ComparisonOperator,
 		TreatMissingData: cmp.Or(in.TreatMissingData, missingSkipped), Metrics: in.Metrics,
@@ -51,7 +51,7 @@ func (a *Alarms) putMetricAlarm(_ context.Context, in *cloudwatch.PutMetricAlarm
 	}
 	for _, topic := range slices.Concat(in.OKActions, in.AlarmActions, in.InsufficientDataActions) {
 		if a.Topics == nil || !a.Topics.HasTopic(topic) {
-			return nil, cloudwatch.InvalidParameterValueException.New("There is no topic %q that an alarm could be sent to. CreateTopic of SNS makes one; cachesrv has no other actions.", topic)
+			return nil, cloudwatch.InvalidParameterValueException.New("Topic %q not found. Alarm actions must be SNS topics: create one with CreateTopic.", topic)
 		}
 	}
 	a.mu.Lock()
@@ -60,7 +60,7 @@ func (a *Alarms) putMetricAlarm(_ context.Context, in *cloudwatch.PutMetricAlarm
 	at, is := findAlarm(list, one.AlarmName)
 	if !is {
 		if len(list) >= alarmsMost {
-			return nil, cloudwatch.LimitExceededFault.New("There are %d alarms, which is the limit.", alarmsMost)
+			return nil, cloudwatch.LimitExceededFault.New("The limit of %d alarms has been reached.", alarmsMost)
 		}
 		if err := a.replace(slices.Insert(list, at, one)); err != nil {
 			return nil, err
@@ -81,23 +81,23 @@ func check(in *cloudwatch.PutMetricAlarmInput, one *alarm) error {
 	wrong, together := cloudwatch.InvalidParameterValueException, cloudwatch.InvalidParameterCombinationException
 	switch {
 	case len(in.AlarmName) > 255:
-		return wrong.New("The name of an alarm may have 255 characters.")
+		return wrong.New("An alarm name can have at most 255 characters.")
 	case in.EvaluationCriteria != nil || in.EvaluationInterval != nil:
-		return wrong.New("cachesrv has no alarms with PromQL.")
+		return wrong.New("cachesrv does not support PromQL alarms.")
 	case in.ThresholdMetricId != "" || in.ComparisonOperator != "" && comparisons[in.ComparisonOperator].is == nil:
-		return wrong.New("cachesrv has no anomaly detection: alarms need a Threshold and an operator such as GreaterThanThreshold.")
+		return wrong.New("cachesrv does not support anomaly detection: alarms need a Threshold and an operator such as GreaterThanThreshold.")
 	case in.ComparisonOperator == "" || in.Threshold == nil || in.EvaluationPeriods == nil:
 		return cloudwatch.MissingRequiredParameterException.New("ComparisonOperator, Threshold and EvaluationPeriods must be given.")
 	case in.EvaluateLowSampleCountPercentile != "":
-		return wrong.New("cachesrv does not know EvaluateLowSampleCountPercentile.")
+		return wrong.New("cachesrv does not support EvaluateLowSampleCountPercentile.")
 	case !slices.Contains([]string{missingSkipped, missingIgnored, missingBreaches, missingIsFine}, one.TreatMissingData):
 		return wrong.New("TreatMissingData must be breaching, notBreaching, ignore or missing, not %q.", in.TreatMissingData)
 	case *in.EvaluationPeriods < 1 || one.datapointsToAlarm() < 1 || one.datapointsToAlarm() > *in.EvaluationPeriods:
-		return wrong.New("EvaluationPeriods must be 1 or more, and DatapointsToAlarm from 1 to that.")
+		return wrong.New("EvaluationPeriods must be at least 1, and DatapointsToAlarm must be from 1 to EvaluationPeriods.")
 	case in.Metrics == nil && (in.MetricName == "" || in.Namespace == "" || in.Period == nil || (in.Statistic == "") == (in.ExtendedStatistic == "")):
 		return cloudwatch.MissingRequiredParameterException.New("An alarm needs Namespace, MetricName, Period and either Statistic or ExtendedStatistic; or Metrics.")
 	case in.Metrics != nil && (in.MetricName != "" || in.Namespace != "" || in.Period != nil || in.Statistic != "" || in.ExtendedStatistic != "" || in.Dimensions != nil || in.Unit != ""):
-		return together.New("An alarm with Metrics has no MetricName, Namespace, Dimensions, Period, Unit and statistic of its own.")
+		return together.New("An alarm with Metrics must not set MetricName, Namespace, Dimensions, Period, Unit or a statistic.")
 	}
 	queries := queriesOf(one)
 	if resultOf(queries) == "" {
@@ -108,14 +108,14 @@ func check(in *cloudwatch.PutMetricAlarmInput, one *alarm) error {
 		return err
 	}
 	if most := 7 * 86400; int64(*in.EvaluationPeriods) > int64(most)/int64(period.Seconds()) {
-		return together.New("EvaluationPeriods of %d seconds may come to a week at most.", int(period.Seconds()))
+		return together.New("EvaluationPeriods of %d seconds each must not exceed one week in total.", int(period.Seconds()))
 	}
 	return Check(queries)
 }
 
 func (a *Alarms) describeAlarms(_ context.Context, in *cloudwatch.DescribeAlarmsInput) (*cloudwatch.DescribeAlarmsOutput, error) {
 	if in.ChildrenOfAlarmName != "" || in.ParentsOfAlarmName != "" {
-		return nil, cloudwatch.InvalidParameterValueException.New("cachesrv has no composite alarms, so alarms have no children or parents.")
+		return nil, cloudwatch.InvalidParameterValueException.New("cachesrv does not support composite alarms, so alarms have no children or parents.")
 	}
 	limit, err := recordsOf(in.MaxRecords)
 	if err != nil {
@@ -174,7 +174,7 @@ func (a *Alarms) deleteAlarms(_ context.Context, in *cloudwatch.DeleteAlarmsInpu
 }
 
 func noAlarm(name string) error {
-	return cloudwatch.ResourceNotFound.New("There is no alarm %q.", name)
+	return cloudwatch.ResourceNotFound.New("Alarm %q not found.", name)
 }
 
 // setAlarmState is for trying what an alarm leads to: the next evaluation sets it right.
@@ -223,7 +223,7 @@ func (a *Alarms) labelled(arn string) (*alarm, error) {
 			return one, nil
 		}
 	}
-	return nil, cloudwatch.ResourceNotFoundException.New("There is no alarm %q.", arn)
+	return nil, cloudwatch.ResourceNotFoundException.New("Alarm %q not found.", arn)
 }
 
 func (a *Alarms) listTagsForResource(_ context.Context, in *cloudwatch.ListTagsForResourceInput) (*cloudwatch.ListTagsForResourceOutput, error) {

@@ -82,7 +82,7 @@ func TestAlarms(t *testing.T) {
 			t.Errorf("minute %d: %s\nwant %s", c.minute, got, c.want)
 		}
 	}
-	const event = "cache-cluster shop-001: Alarm high went from OK to ALARM: 3 of 3 periods were above 20, the last with 23."
+	const event = "cache-cluster shop-001: Alarm high changed from OK to ALARM: 3 of 3 periods were above 20; the latest value was 23."
 	if all := strings.Join(*told, "\n"); strings.Count(all, event) != 1 || len(*told) != 9 {
 		t.Errorf("%d events:\n%s", len(*told), all)
 	}
@@ -109,15 +109,15 @@ func TestAlarmsThatCannotBe(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "alarms")
 	a, _ := newAlarms(t, path)
 	for want, change := range map[string]func(in *cloudwatch.PutMetricAlarmInput){
-		"There is no topic":     func(in *cloudwatch.PutMetricAlarmInput) { in.AlarmActions = []string{"arn:aws:sns:x"} },
-		"no anomaly detection":  func(in *cloudwatch.PutMetricAlarmInput) { in.ComparisonOperator = "GreaterThanUpperThreshold" },
+		"not found. Alarm actions must be SNS topics":     func(in *cloudwatch.PutMetricAlarmInput) { in.AlarmActions = []string{"arn:aws:sns:x"} },
+		"does not support anomaly detection":  func(in *cloudwatch.PutMetricAlarmInput) { in.ComparisonOperator = "GreaterThanUpperThreshold" },
 		"must be given":         func(in *cloudwatch.PutMetricAlarmInput) { in.Threshold = nil },
-		"from 1 to that":        func(in *cloudwatch.PutMetricAlarmInput) { in.DatapointsToAlarm = new(2) },
+		"from 1 to EvaluationPeriods":        func(in *cloudwatch.PutMetricAlarmInput) { in.DatapointsToAlarm = new(2) },
 		"multiple of 60":        func(in *cloudwatch.PutMetricAlarmInput) { in.Period = new(7) },
-		"a week at most":        func(in *cloudwatch.PutMetricAlarmInput) { in.EvaluationPeriods = new(1 << 60) },
+		"must not exceed one week":        func(in *cloudwatch.PutMetricAlarmInput) { in.EvaluationPeriods = new(1 << 60) },
 		"TreatMissingData must": func(in *cloudwatch.PutMetricAlarmInput) { in.TreatMissingData = "x" },
 		"either Statistic or":   func(in *cloudwatch.PutMetricAlarmInput) { in.Statistic = "" },
-		"statistic of its own": func(in *cloudwatch.PutMetricAlarmInput) {
+		"must not set MetricName": func(in *cloudwatch.PutMetricAlarmInput) {
 			in.Metrics = []cloudwatch.MetricDataQuery{{Id: "a", Expression: "1"}}
 		},
 		"p0 to p100": func(in *cloudwatch.PutMetricAlarmInput) { in.Statistic, in.ExtendedStatistic = "", "IQM" },

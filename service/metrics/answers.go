@@ -39,7 +39,7 @@ const (
 func page[T any](list []T, key func(T) string, token string, limit int) ([]T, string, error) {
 	entries, next, ok := api.Page(list, key, token, limit)
 	if !ok {
-		return nil, "", cloudwatch.InvalidParameterValueException.New("The parameter NextToken is not one that this service gave: %q.", token)
+		return nil, "", cloudwatch.InvalidParameterValueException.New("The parameter NextToken is not a token that this service returned: %q.", token)
 	}
 	return entries, next, nil
 }
@@ -162,7 +162,7 @@ func cursorOf(in *cloudwatch.GetMetricDataInput) (c cursor, err error) {
 		return c, nil
 	}
 	if _, err := fmt.Sscanf(in.NextToken, cursorForm, &c.query, &c.series, &c.at); err != nil || c.query < 0 || c.query >= len(in.MetricDataQueries) || c.series < 0 {
-		return c, cloudwatch.InvalidNextToken.New("The parameter NextToken is not one that this service gave: %q.", in.NextToken)
+		return c, cloudwatch.InvalidNextToken.New("The parameter NextToken is not a token that this service returned: %q.", in.NextToken)
 	}
 	return c, nil
 }

@@ -39,7 +39,7 @@ func (a *Answers) newEvaluation(list []cloudwatch.MetricDataQuery, from, to time
 	e := &evaluation{a, map[string]cloudwatch.MetricDataQuery{}, from, to, map[string]term{}, map[string]bool{}, 0, map[string]map[string][]bucket{}}
 	for _, q := range list {
 		if !queryID.MatchString(q.Id) {
-			return nil, cloudwatch.InvalidParameterValueException.New("The Id %q must begin with a small letter, and have nothing but letters, digits and _.", q.Id)
+			return nil, cloudwatch.InvalidParameterValueException.New("The Id %q must begin with a lowercase letter and contain only letters, digits and _.", q.Id)
 		}
 		if _, twice := e.queries[q.Id]; twice {
 			return nil, cloudwatch.InvalidParameterValueException.New("Two queries have the Id %q.", q.Id)
@@ -74,7 +74,7 @@ func (e *evaluation) points(id string) ([]Point, error) {
 		return nil, err
 	}
 	if t.kind != aSeries {
-		return nil, wrongFormula("The expression %q does not come to one series: SUM, AVG, MIN and MAX make one of several.", id)
+		return nil, wrongFormula("The expression %q does not return a single series: combine the series with SUM, AVG, MIN or MAX.", id)
 	}
 	return t.series[0], nil
 }
@@ -86,10 +86,10 @@ func (e *evaluation) named(id string) (t term, err error) {
 	}
 	q, is := e.queries[id]
 	if !is {
-		return t, cloudwatch.InvalidParameterValueException.New("An expression names %q, which no query has as its Id.", id)
+		return t, cloudwatch.InvalidParameterValueException.New("An expression refers to the unknown query Id %q.", id)
 	}
 	if e.busy[id] {
-		return t, cloudwatch.InvalidParameterValueException.New("The expression %q needs its own result.", id)
+		return t, cloudwatch.InvalidParameterValueException.New("The expression %q refers to itself.", id)
 	}
 	e.busy[id] = true
 	defer delete(e.busy, id)
@@ -111,7 +111,7 @@ func (e *evaluation) named(id string) (t term, err error) {
 // spend counts points that were looked at, and is an error when it is enough.
 func (e *evaluation) spend(points int) error {
 	if e.count += points; e.count > pointsMost {
-		return cloudwatch.LimitExceededException.New("The request looks at more than %d values. Ask for a longer Period or a shorter time.", pointsMost)
+		return cloudwatch.LimitExceededException.New("The request covers more than %d values. Use a longer Period or a shorter time range.", pointsMost)
 	}
 	return nil
 }

@@ -49,7 +49,7 @@ func (e *evaluation) calculated(q cloudwatch.MetricDataQuery) (term, error) {
 	case f.next() != 0:
 		return t, f.wrong()
 	case t.kind < aSeries:
-		return t, wrongFormula("The expression %q does not come to one series or an array of them: it is a single number.", q.Expression)
+		return t, wrongFormula("The expression %q returns a scalar, not a series or an array of series.", q.Expression)
 	}
 	return t, nil
 }
@@ -59,7 +59,7 @@ func wrongFormula(format string, values ...any) error {
 }
 
 func (f *formula) wrong() error {
-	return wrongFormula("An expression cannot be read at %q. cachesrv knows numbers, Ids of queries, arithmetic, comparisons, AND, OR and the functions %s.", f.text, strings.Join(functionNames(), ", "))
+	return wrongFormula("Syntax error in an expression at %q. cachesrv supports numbers, query Ids, arithmetic, comparisons, AND, OR and the functions %s.", f.text, strings.Join(functionNames(), ", "))
 }
 
 // next is the first character that is no space, 0 at the end.
@@ -167,10 +167,10 @@ func (f *formula) single() (term, error) {
 		t := term{kind: anArray}
 		for _, one := range list {
 			if one.kind < aSeries {
-				return t, wrongFormula("Brackets are for series, as in [m1, m2].")
+				return t, wrongFormula("Brackets must contain series, as in [m1, m2].")
 			}
 			if t.add(one); len(t.series) > queriesMost {
-				return t, wrongFormula("An array may have %d series.", queriesMost)
+				return t, wrongFormula("An array can have at most %d series.", queriesMost)
 			}
 		}
 		return t, err
@@ -219,7 +219,7 @@ func (f *formula) call(name string) (term, error) {
 	}
 	t, ok := functions[name](f.e, arguments)
 	if !ok {
-		return term{}, wrongFormula("%s does not take what the expression gives it.", name)
+		return term{}, wrongFormula("Invalid arguments for %s.", name)
 	}
 	return t, f.e.spend(t.size())
 }
@@ -243,7 +243,7 @@ func (f *formula) list(end string) (list []term, err error) {
 func (e *evaluation) metrics(arguments []term) (term, error) {
 	out, with := term{kind: anArray}, ""
 	if len(arguments) > 1 || len(arguments) == 1 && arguments[0].kind != aWord {
-		return out, wrongFormula("METRICS takes nothing, or a part of Ids in quotes.")
+		return out, wrongFormula("METRICS takes no argument, or a quoted substring of query Ids.")
 	} else if len(arguments) == 1 {
 		with = arguments[0].word
 	}
@@ -291,7 +291,7 @@ func (f *formula) combine(a, b term, of func(a, b float64) float64) (term, error
 	}
 	switch {
 	case a.kind == aWord || b.kind == aWord, a.kind == anArray && b.kind == anArray:
-		return out, wrongFormula("An expression calculates with numbers and series alone; SUM, AVG, MIN and MAX make one series of several.")
+		return out, wrongFormula("Operands must be numbers or single series: combine several series with SUM, AVG, MIN or MAX.")
 	case out.kind == aNumber:
 		out.number = of(a.number, b.number)
 	case b.kind == aNumber:

@@ -88,7 +88,7 @@ func Find(dir string, log hclog.Logger) (*Process, error) {
 		case !runs:
 			return nil, nil
 		case time.Now().After(deadline):
-			return nil, fmt.Errorf("a process has %s and does not say which one it is", filepath.Join(dir, lockFile))
+			return nil, fmt.Errorf("a process has locked %s but has not recorded its process ID", filepath.Join(dir, lockFile))
 		}
 		text, _ := os.ReadFile(filepath.Join(dir, PIDFile))
 		pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
@@ -133,7 +133,7 @@ func Runs(dir string) (bool, error) {
 }
 
 // ErrRuns says that a directory has its process.
-var ErrRuns = errors.New("a process runs there already")
+var ErrRuns = errors.New("a process is already running in that directory")
 
 func locked(f *os.File) error {
 	err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)

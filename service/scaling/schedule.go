@@ -26,7 +26,7 @@ func ParseSchedule(text string, zone *time.Location, begun time.Time) (*Schedule
 	form, rest, _ := strings.Cut(text, "(")
 	inner, closed := strings.CutSuffix(rest, ")")
 	if !closed {
-		return nil, fmt.Errorf("%q is no schedule: want at(yyyy-mm-ddThh:mm:ss), rate(number unit) or cron(minutes hours day-of-month month day-of-week year)", text)
+		return nil, fmt.Errorf("%q is not a valid schedule: expected at(yyyy-mm-ddThh:mm:ss), rate(number unit) or cron(minutes hours day-of-month month day-of-week year)", text)
 	}
 	var err error
 	switch form {
@@ -37,10 +37,10 @@ func ParseSchedule(text string, zone *time.Location, begun time.Time) (*Schedule
 	case "cron":
 		s.cron, err = parseCron(inner)
 	default:
-		err = errors.New("want at, rate or cron")
+		err = errors.New("expected at, rate or cron")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%q is no schedule: %w", text, err)
+		return nil, fmt.Errorf("%q is not a valid schedule: %w", text, err)
 	}
 	return s, nil
 }
@@ -74,7 +74,7 @@ func parseRate(text string) (time.Duration, error) {
 	n, err := strconv.Atoi(number)
 	size := map[string]time.Duration{"minute": time.Minute, "hour": time.Hour, "day": 24 * time.Hour}[strings.TrimSuffix(unit, "s")]
 	if err != nil || n < 1 || n > 1e6 || size == 0 {
-		return 0, errors.New("a rate is a number and minutes, hours or days")
+		return 0, errors.New("a rate must be a number followed by minutes, hours or days")
 	}
 	return time.Duration(n) * size, nil
 }
@@ -133,7 +133,7 @@ const (
 func parseCron(text string) ([]field, error) {
 	words := strings.Fields(text)
 	if len(words) != 6 {
-		return nil, errors.New("cron has six fields: minutes hours day-of-month month day-of-week year")
+		return nil, errors.New("cron needs six fields: minutes hours day-of-month month day-of-week year")
 	}
 	if words[2] != "?" && words[4] != "?" {
 		return nil, errors.New("either day-of-month or day-of-week must be ?")
@@ -146,7 +146,7 @@ func parseCron(text string) ([]field, error) {
 		for word := range strings.SplitSeq(strings.ToUpper(words[i]), ",") {
 			p, ok := parsePart(word, f.low, f.high, f.names, f.mark)
 			if !ok {
-				return nil, fmt.Errorf("%q is wrong where %s stand", word, []string{"minutes", "hours", "days of the month", "months", "days of the week", "years"}[i])
+				return nil, fmt.Errorf("%q is not valid for %s", word, []string{"minutes", "hours", "days of the month", "months", "days of the week", "years"}[i])
 			}
 			all[i] = append(all[i], p)
 		}

@@ -86,12 +86,12 @@ func (p Tracking) decide(now time.Time, s Size, values []Value) Decision {
 			mean += v / float64(len(list))
 		}
 		return Decision{max(s.Nodes+1, p.needed(s.Nodes, mean, p.Target)),
-			fmt.Sprintf("%s was above %.4g for %d minutes, %.4g in the mean", p.Metric, p.Target, outMinutes, mean)}
+			fmt.Sprintf("%s was above %.4g for %d minutes, with an average of %.4g", p.Metric, p.Target, outMinutes, mean)}
 	}
 	if list := last(inMinutes); len(list) >= inEnough && now.Sub(s.Since) >= Kept && now.Sub(s.LastIn) >= p.InCooldown {
 		most := slices.Max(list)
 		if n := p.needed(s.Nodes, most, room*p.Target); n < s.Nodes {
-			return Decision{n, fmt.Sprintf("%s was %.4g at most for %d minutes, and the target is %.4g", p.Metric, most, inMinutes, p.Target)}
+			return Decision{n, fmt.Sprintf("%s was at most %.4g for %d minutes, and the target is %.4g", p.Metric, most, inMinutes, p.Target)}
 		}
 	}
 	return Decision{Nodes: s.Nodes}

@@ -39,10 +39,10 @@ func TestDecide(t *testing.T) {
 		nodes    int
 		reason   string
 	}{
-		"much to do":                   {nil, []Tracking{half}, [][]Value{minutes(60, 70, 80)}, 6, "load was above 50 for 3 minutes, 70 in the mean"},
+		"much to do":                   {nil, []Tracking{half}, [][]Value{minutes(60, 70, 80)}, 6, "load was above 50 for 3 minutes, with an average of 70"},
 		"much to do for two minutes":   {nil, []Tracking{half}, [][]Value{minutes(50, 70, 80)}, 4, ""},
-		"somewhat too much":            {nil, []Tracking{half}, [][]Value{minutes(51, 51, 51)}, 5, "51 in the mean"},
-		"little to do":                 {nil, []Tracking{half}, [][]Value{minutes(steady(20)...)}, 2, "load was 20 at most for 15 minutes, and the target is 50"},
+		"somewhat too much":            {nil, []Tracking{half}, [][]Value{minutes(51, 51, 51)}, 5, "with an average of 51"},
+		"little to do":                 {nil, []Tracking{half}, [][]Value{minutes(steady(20)...)}, 2, "load was at most 20 for 15 minutes, and the target is 50"},
 		"no room for those that stay":  {nil, []Tracking{half}, [][]Value{minutes(steady(36)...)}, 4, ""},
 		"one busy minute":              {nil, []Tracking{half}, [][]Value{minutes(append(steady(20), 40, 20)...)}, 4, ""},
 		"too little known":             {nil, []Tracking{half}, [][]Value{minutes(steady(1)[:11]...)}, 4, ""},
@@ -59,7 +59,7 @@ func TestDecide(t *testing.T) {
 		"never fewer":                  {nil, []Tracking{onlyOut}, [][]Value{minutes(steady(1)...)}, 4, ""},
 		"one objects to fewer":         {nil, []Tracking{half, half}, [][]Value{minutes(steady(1)...), minutes(steady(40)...)}, 4, ""},
 		"one that adds does not":       {nil, []Tracking{half, onlyOut}, [][]Value{minutes(steady(20)...), minutes(steady(40)...)}, 2, "at most"},
-		"the one that wants most wins": {nil, []Tracking{half, half, half}, [][]Value{minutes(55, 55, 55), minutes(steady(1)...), minutes(80, 80, 80)}, 7, "80 in the mean"},
+		"the one that wants most wins": {nil, []Tracking{half, half, half}, [][]Value{minutes(55, 55, 55), minutes(steady(1)...), minutes(80, 80, 80)}, 7, "with an average of 80"},
 	} {
 		s := Size{Nodes: 4, Min: 1, Max: 9, Since: long}
 		if c.change != nil {

@@ -59,11 +59,11 @@ func (a *Allowed) add(words []string) error {
 		a.web = append(a.web, at)
 		return nil
 	case len(words) != 3 || !isMail(words[0]) || !isMail(words[2]):
-		return errors.New("want a web address; or a mail address, a relay such as smtp://relay.example.com:25, and the address that the mail is from")
+		return errors.New("expected a URL; or an email address, a relay such as smtp://relay.example.com:25, and a sender address")
 	}
 	at, err = url.Parse(words[1])
 	if err != nil || at.Scheme != "smtp" && at.Scheme != "smtps" || at.Hostname() == "" {
-		return errors.New("a relay is written smtp://host:port or smtps://host:port")
+		return errors.New("a relay must have the form smtp://host:port or smtps://host:port")
 	}
 	a.mail[strings.ToLower(words[0])] = relay{at, words[2]}
 	return nil
@@ -83,7 +83,7 @@ func (a *Allowed) Check(e Endpoint) error {
 	case "http", "https":
 		at, err := url.Parse(e.Address)
 		if err != nil || at.Scheme != e.Protocol || at.Host == "" || at.User != nil {
-			return fmt.Errorf("%q is no address that begins with %s://", e.Address, e.Protocol)
+			return fmt.Errorf("%q is not a URL that begins with %s://", e.Address, e.Protocol)
 		}
 		for _, allowed := range a.web {
 			if allowed.Scheme == at.Scheme && hostOf(allowed) == hostOf(at) && below(at.Path, allowed.Path) {
@@ -95,9 +95,9 @@ func (a *Allowed) Check(e Endpoint) error {
 			return nil
 		}
 	default:
-		return fmt.Errorf("cachesrv sends to http, https, email and email-json, not to %q", e.Protocol)
+		return fmt.Errorf("the protocol must be http, https, email or email-json, not %q", e.Protocol)
 	}
-	return fmt.Errorf("the operator of this service has not allowed to send to %s: the file subscribers in its directory names whom it may tell", e.Address)
+	return fmt.Errorf("sending to %s is not allowed: the operator must add it to the file subscribers in the service's directory", e.Address)
 }
 
 func hostOf(u *url.URL) string {

@@ -23,7 +23,7 @@ import (
 func (a *Allowed) post(ctx context.Context, to Endpoint, m *Message, body []byte) error {
 	by := a.mail[strings.ToLower(to.Address)]
 	if to.Protocol == "email" {
-		body = []byte(m.Text + "\n\n--\nTo get no more of these: " + m.Leave + "\n")
+		body = []byte(m.Text + "\n\n--\nTo unsubscribe: " + m.Leave + "\n")
 	}
 	err := by.send(ctx, to.Address, letter(by.from, to.Address, m, body))
 	var told *textproto.Error
@@ -36,7 +36,7 @@ func (a *Allowed) post(ctx context.Context, to Endpoint, m *Message, body []byte
 func letter(from, to string, m *Message, body []byte) []byte {
 	var b bytes.Buffer
 	for _, field := range [][2]string{
-		{"From", from}, {"To", to}, {"Subject", mime.QEncoding.Encode("utf-8", cmp.Or(m.Subject, "Notification of "+m.Topic))}, {"Date", m.At.Format(time.RFC1123Z)},
+		{"From", from}, {"To", to}, {"Subject", mime.QEncoding.Encode("utf-8", cmp.Or(m.Subject, "Notification from "+m.Topic))}, {"Date", m.At.Format(time.RFC1123Z)},
 		{"Message-ID", "<" + m.ID + from[strings.LastIndexByte(from, '@'):] + ">"}, {"MIME-Version", "1.0"}, {"Content-Type", "text/plain; charset=utf-8"}, {"Content-Transfer-Encoding", "quoted-printable"},
 	} {
 		fmt.Fprintf(&b, "%s: %s\r\n", field[0], field[1])

@@ -40,7 +40,7 @@ var DefaultPauses = []time.Duration{5 * time.Second, 30 * time.Second, 2 * time.
 // refusedError is an answer that another attempt would only get again.
 type refusedError struct{ error }
 
-var errTooMany = errors.New("too many messages are on their way already")
+var errTooMany = errors.New("too many messages are queued")
 
 // Send begins to bring a message to an endpoint. What becomes of it is in the log.
 func (s *Sender) Send(to Endpoint, m Message) error {
@@ -70,10 +70,10 @@ func (s *Sender) bring(to Endpoint, m *Message) {
 		var refused *refusedError
 		switch {
 		case err == nil:
-			s.Log.Debug("a subscriber has a message", "to", to.Address, "id", m.ID, "attempts", attempt+1)
+			s.Log.Debug("delivered a message to a subscriber", "to", to.Address, "id", m.ID, "attempts", attempt+1)
 			return
 		case errors.As(err, &refused) || attempt == len(s.Pauses):
-			s.Log.Warn("a subscriber does not get a message", "to", to.Address, "topic", m.Topic, "subject", m.Subject, "attempts", attempt+1, "error", err)
+			s.Log.Warn("cannot deliver a message to a subscriber", "to", to.Address, "topic", m.Topic, "subject", m.Subject, "attempts", attempt+1, "error", err)
 			return
 		}
 		pause := time.NewTimer(s.Pauses[attempt])
@@ -81,7 +81,7 @@ func (s *Sender) bring(to Endpoint, m *Message) {
 		case <-pause.C:
 		case <-s.ctx.Done():
 			pause.Stop()
-			s.Log.Warn("the service ends before a subscriber has a message", "to", to.Address, "topic", m.Topic, "subject", m.Subject, "error", err)
+			s.Log.Warn("the service is stopping with a message undelivered", "to", to.Address, "topic", m.Topic, "subject", m.Subject, "error", err)
 			return
 		}
 	}

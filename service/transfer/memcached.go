@@ -61,7 +61,7 @@ func (m *memcached) hear() error {
 			return err
 		}
 		if strings.Contains(line, "ERROR") {
-			return fmt.Errorf("the new cache says %.100q", strings.TrimSpace(line))
+			return fmt.Errorf("unexpected reply from the new cache: %.100q", strings.TrimSpace(line))
 		}
 	}
 	return nil
@@ -315,7 +315,7 @@ func (t *toRedis) send() error {
 			if strings.HasPrefix(string(refused), "OOM") {
 				return ErrFull
 			}
-			return fmt.Errorf("the new cache says %w", refused)
+			return fmt.Errorf("the new cache returned an error: %w", refused)
 		}
 	}
 	for _, node := range t.nodes {

@@ -198,7 +198,7 @@ func (f *FromRedis) count(r *redis, found *Findings) error {
 		db, rest, _ := strings.Cut(line, ":keys=")
 		digits, _, _ := strings.Cut(rest, ",")
 		if n, none := strconv.ParseInt(digits, 10, 64); none == nil && db != "db0" && n > 0 {
-			found.leave("in another database than 0", db, n)
+			found.leave("in a database other than 0", db, n)
 		}
 	}
 	return err

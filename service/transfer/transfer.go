@@ -40,9 +40,9 @@ type Left struct {
 
 var (
 	// ErrFull says that the target has begun to evict.
-	ErrFull = errors.New("the new cache is too small for all of it")
+	ErrFull = errors.New("the data does not fit into the new cache")
 	// ErrFlushed says that the source was emptied during the copy, which has to begin anew.
-	ErrFlushed = errors.New("all keys were removed meanwhile")
+	ErrFlushed = errors.New("the source was flushed during the copy")
 )
 
 const (
@@ -64,17 +64,17 @@ func (f *Findings) leave(reason, key string, keys int64) {
 // String tells it in a sentence.
 func (f *Findings) String() string {
 	if len(f.Left) == 0 {
-		return fmt.Sprintf("keys that can move: all %d", f.Keys)
+		return fmt.Sprintf("keys that can be copied: all %d", f.Keys)
 	}
 	var parts []string
 	for _, l := range f.Left {
 		text := fmt.Sprintf("%d (%s", l.Keys, l.Reason)
 		if l.Example != "" {
-			text += fmt.Sprintf(", as %.60q", l.Example)
+			text += fmt.Sprintf(", such as %.60q", l.Example)
 		}
 		parts = append(parts, text+")")
 	}
-	return fmt.Sprintf("keys that can move: %d; these cannot: %s", f.Keys, strings.Join(parts, ", "))
+	return fmt.Sprintf("keys that can be copied: %d; keys that cannot: %s", f.Keys, strings.Join(parts, ", "))
 }
 
 // open connects until ctx ends.

@@ -94,7 +94,7 @@ func parseXML(text []byte) (*element, error) {
 		}
 	}
 	if len(root.children) != 1 {
-		return nil, errors.New("it is no XML document")
+		return nil, errors.New("not an XML document")
 	}
 	return root.children[0], nil
 }
@@ -110,7 +110,7 @@ func readAnswer(a *api.Action, status int, text []byte) (*answer, error) {
 		return nil, &refusal{a.Name, told.child("Code").content(), told.child("Message").content()}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the answer is not one of this API: %w", err)
+		return nil, fmt.Errorf("invalid API response: %w", err)
 	}
 	result := newAnswer()
 	if r := root.child(a.Name + "Result"); r != nil {

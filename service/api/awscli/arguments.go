@@ -124,17 +124,17 @@ func (c *command) word(words []string) error {
 		c.help = true
 	case len(words) == 1:
 		if c.service = findService(last); c.service == nil {
-			return usage("%q is not a service that this command knows; it knows %s", last, strings.Join(serviceNames(), ", "))
+			return usage("unknown service %q; supported services: %s", last, strings.Join(serviceNames(), ", "))
 		}
 	case len(words) == 2 && last == "wait" && c.service == elasticache:
 	case len(words) == 3 && words[1] == "wait":
 		if c.waiter = findWaiter(last); c.waiter == nil {
-			return usage("there is no waiter %q%s", last, nearest(last, waiterNames()))
+			return usage("unknown waiter %q%s", last, nearest(last, waiterNames()))
 		}
 		c.action = api.ElastiCache.Find(c.waiter.action)
 	case len(words) == 2:
 		if c.action = c.service.findVerb(last); c.action == nil {
-			return usage("there is no command %q%s", last, nearest(last, c.service.verbs()))
+			return usage("unknown command %q%s", last, nearest(last, c.service.verbs()))
 		}
 	default:
 		return usage("Unknown options: %s", last)
@@ -163,7 +163,7 @@ func (c *command) option(name string, args []string) ([]string, error) {
 		return args[1:], g.set(c, args[0])
 	}
 	if c.action == nil {
-		return nil, usage("Unknown options: --%s (the options of a command come behind its name)", name)
+		return nil, usage("Unknown options: --%s (command options must follow the command name)", name)
 	}
 	if c.action.Absent { // the service will say so, whatever else is asked
 		return args[valuesOf(args):], nil

@@ -15,7 +15,7 @@ import (
 func (c *command) printHelp(out io.Writer) error {
 	b := &bytes.Buffer{}
 	if c.action == nil {
-		fmt.Fprintf(b, "cachesrv aws takes what the aws command takes for ElastiCache and the services around it, and asks the service of this machine (%s)\nunless --endpoint-url names another.\n\nusage: %s\n", DefaultEndpoint, usageLine)
+		fmt.Fprintf(b, "cachesrv aws accepts the AWS CLI's commands for ElastiCache and related services. It calls the local service (%s)\nunless --endpoint-url is set.\n\nusage: %s\n", DefaultEndpoint, usageLine)
 		for _, s := range services {
 			if c.service != nil && c.service != s {
 				continue
@@ -36,10 +36,10 @@ func (c *command) printHelp(out io.Writer) error {
 			fmt.Fprintf(b, "  --%s%s\n", optionName(m.Name), describe(m))
 		}
 		if c.service == elasticache {
-			b.WriteString("  --no-wait  does not wait until the work is done\n")
+			b.WriteString("  --no-wait  return without waiting for the operation to finish\n")
 		}
 	}
-	b.WriteString("\noptions of all:\n")
+	b.WriteString("\nglobal options:\n")
 	for _, g := range generals {
 		value := ""
 		if g.set != nil {

@@ -57,13 +57,13 @@ func readKeys(path string) (map[string]api.Key, error) {
 		}
 		if name, ok := strings.CutPrefix(line, "["); ok {
 			if profile, ok = strings.CutSuffix(name, "]"); !ok {
-				return nil, fmt.Errorf("%s:%d: the name of a profile has no ]", path, number)
+				return nil, fmt.Errorf("%s:%d: missing ] after the profile name", path, number)
 			}
 			continue
 		}
 		name, value, ok := strings.Cut(line, "=")
 		if !ok || profile == "" {
-			return nil, fmt.Errorf("%s:%d: neither [a profile] nor name = value of one", path, number)
+			return nil, fmt.Errorf("%s:%d: expected [profile], or name = value inside a profile", path, number)
 		}
 		k := keys[profile]
 		switch value = strings.TrimSpace(value); strings.ToLower(strings.TrimSpace(name)) {

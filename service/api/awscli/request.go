@@ -62,7 +62,7 @@ func newClient(cmd *command, getenv func(string) string) (*client, error) {
 		}
 		secure.RootCAs = x509.NewCertPool()
 		if !secure.RootCAs.AppendCertsFromPEM(text) {
-			return nil, fmt.Errorf("%s has no certificate", cmd.authority)
+			return nil, fmt.Errorf("%s contains no certificate", cmd.authority)
 		}
 	}
 	c.http = &http.Client{
@@ -88,7 +88,7 @@ func (c *client) call(ctx context.Context, a *api.Action, form url.Values) (*ans
 	if err != nil {
 		err = errors.Unwrap(err) // without the method and the address, which the next line has
 		if c.endpoint == DefaultEndpoint {
-			return nil, fmt.Errorf("Could not connect to the endpoint URL: %q: %w\nIs the service running? cachesrv service starts it.", c.endpoint, err) //nolint:staticcheck // the original's words
+			return nil, fmt.Errorf("Could not connect to the endpoint URL: %q: %w\nIs the service running? Start it with: cachesrv service", c.endpoint, err) //nolint:staticcheck // the original's words
 		}
 		return nil, fmt.Errorf("Could not connect to the endpoint URL: %q: %w", c.endpoint, err) //nolint:staticcheck // as above
 	}

@@ -18,7 +18,7 @@ const (
 	statusUsage   = 252
 )
 
-const usageLine = "cachesrv aws [options] <service> <subcommand> [parameters]\nTo see what there is: cachesrv aws help, cachesrv aws elasticache <subcommand> help"
+const usageLine = "cachesrv aws [options] <service> <subcommand> [parameters]\nFor help, run: cachesrv aws help, or cachesrv aws elasticache <subcommand> help"
 
 // Surroundings are what a command reads and writes beside the service.
 type Surroundings struct {

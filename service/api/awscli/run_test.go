@@ -107,7 +107,7 @@ func TestTheGuidesCommands(t *testing.T) {
 	if status != 0 || out != "deleting\n" || !strings.HasSuffix(told, "mygroup: deleted\n") {
 		t.Errorf("delete: %d %s%s", status, out, told)
 	}
-	if status, _, told = try(t, f, "create-replication-group", "--replication-group-id=doomed"); status != statusFailed || !strings.Contains(told, "doomed: it is create-failed") {
+	if status, _, told = try(t, f, "create-replication-group", "--replication-group-id=doomed"); status != statusFailed || !strings.Contains(told, "doomed: the status is create-failed") {
 		t.Errorf("a group that cannot be made: %d %s", status, told)
 	}
 }
@@ -150,7 +150,7 @@ func TestLinesThatAreRefused(t *testing.T) {
 		"create-cache-cluster --cache-cluster-id x --tags a":        "Expected: '=', received: 'EOF'",
 		"create-cache-cluster --cache-cluster-id x --tags [":        "Invalid JSON",
 		"create-cache-cluster --cache-cluster-id file:///no/such":   "no such file",
-		"wait cluster": "there is no waiter",
+		"wait cluster": "unknown waiter",
 	} {
 		status, out, told := try(t, &fake{}, strings.Fields(line)...)
 		if status != statusUsage || out != "" || !strings.Contains(told, want) {

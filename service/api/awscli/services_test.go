@@ -40,8 +40,8 @@ func TestOtherServices(t *testing.T) {
 		"sns get-topic-attributes":                                  "required: --topic-arn",
 		"sns subscribe help":                                        "--notification-endpoint",
 		"cloudwatch help":                                           "  put-metric-alarm\n",
-		"cloudwatch wait alarm-exists":                              "there is no command",
-		"dynamodb list-tables":                                      "it knows elasticache, cloudwatch, application-autoscaling, logs, sns",
+		"cloudwatch wait alarm-exists":                              "unknown command",
+		"dynamodb list-tables":                                      "supported services: elasticache, cloudwatch, application-autoscaling, logs, sns",
 	} {
 		var out bytes.Buffer
 		Run(t.Context(), append([]string{"--endpoint-url", s.URL}, strings.Fields(line)...), Surroundings{&out, &out, func(string) string { return "" }})

@@ -110,7 +110,7 @@ func (s *shorthand) keyFollows() bool {
 // value reads one word, list or structure. A bare word ends before one of the stops.
 func (s *shorthand) value(depth int, stops string) (any, error) {
 	if depth > maxNesting {
-		return nil, fmt.Errorf("more than %d brackets in each other", maxNesting)
+		return nil, fmt.Errorf("brackets are nested more than %d levels deep", maxNesting)
 	}
 	switch s.peek() {
 	case '[':
@@ -189,5 +189,5 @@ func (s *shorthand) quoted() (any, error) {
 		}
 		b.WriteByte(c)
 	}
-	return nil, fmt.Errorf("a quote is open: %s", s.text)
+	return nil, fmt.Errorf("unterminated quote: %s", s.text)
 }

@@ -80,7 +80,7 @@ func parseJSON(text string) (any, error) {
 		return nil, fmt.Errorf("Invalid JSON: %w\nJSON received: %s", err, text) //nolint:staticcheck // the original's words
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("Invalid JSON: there is more behind its end\nJSON received: %s", text) //nolint:staticcheck // as above
+		return nil, fmt.Errorf("Invalid JSON: unexpected data after the value\nJSON received: %s", text) //nolint:staticcheck // as above
 	}
 	return value, nil
 }
@@ -107,7 +107,7 @@ func fileOf(word string) (string, error) {
 // inputJSON reads a whole input. Options win over it.
 func (c *command) inputJSON(word string) error {
 	if c.action == nil {
-		return usage("--cli-input-json comes behind the name of the command")
+		return usage("--cli-input-json must follow the command name")
 	}
 	content, err := fileOf(word)
 	if err != nil {
@@ -116,7 +116,7 @@ func (c *command) inputJSON(word string) error {
 	value, err := parseJSON(content)
 	input, ok := value.(map[string]any)
 	if err != nil || !ok {
-		return usage("Error parsing parameter 'cli-input-json': Invalid JSON: %v", cmpErr(err, "it is not an object"))
+		return usage("Error parsing parameter 'cli-input-json': Invalid JSON: %v", cmpErr(err, "expected an object"))
 	}
 	for name, v := range input {
 		if _, given := c.values[name]; !given {
@@ -146,7 +146,7 @@ func (c *command) form() (url.Values, error) {
 func encodePart(form url.Values, prefix, place string, t reflect.Type, value any) error {
 	given, ok := value.(map[string]any)
 	if !ok {
-		return fmt.Errorf("Invalid type for parameter %s, value: %v: a structure is wanted", place, value) //nolint:staticcheck // the original's words
+		return fmt.Errorf("Invalid type for parameter %s, value: %v: expected a structure", place, value) //nolint:staticcheck // the original's words
 	}
 	members := api.MembersOf(t)
 	for _, name := range slices.Sorted(maps.Keys(given)) {
@@ -202,7 +202,7 @@ func encodeValue(form url.Values, name, place string, t reflect.Type, v any) err
 	case t.Kind() == reflect.Map:
 		object, ok := v.(map[string]any)
 		if !ok {
-			return fmt.Errorf("Invalid type for parameter %s, value: %v: a map is wanted, as in name=value", place, v) //nolint:staticcheck // the original's words
+			return fmt.Errorf("Invalid type for parameter %s, value: %v: expected a map, such as name=value", place, v) //nolint:staticcheck // the original's words
 		}
 		for i, key := range slices.Sorted(maps.Keys(object)) {
 			entry := fmt.Sprintf("%s.entry.%d.", name, i+1)
@@ -240,7 +240,7 @@ func encodeValue(form url.Values, name, place string, t reflect.Type, v any) err
 	return nil
 }
 
-var wanted = map[reflect.Kind]string{reflect.Int: "a whole number", reflect.Int64: "a whole number", reflect.Float64: "a number", reflect.Bool: "true or false"}
+var wanted = map[reflect.Kind]string{reflect.Int: "an integer", reflect.Int64: "an integer", reflect.Float64: "a number", reflect.Bool: "true or false"}
 
 // skeletonOf is an example of a value of t, with its members in order.
 func skeletonOf(b *bytes.Buffer, t reflect.Type, indent string) {

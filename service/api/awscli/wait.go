@@ -96,7 +96,7 @@ func (c *client) look(ctx context.Context, w *waiter, form url.Values) (done boo
 		state, _ := entry.(map[string]any)[w.status].(string)
 		states = append(states, state)
 		if final := !slices.Contains(underway, state); final && state != "deleted" && (w.deleted || state != "available") {
-			return false, states, fmt.Errorf("it is %s", state)
+			return false, states, fmt.Errorf("the status is %s", state)
 		}
 	}
 	wanted := "available"
@@ -166,7 +166,7 @@ func (c *client) follow(ctx context.Context, a *api.Action, since time.Time, res
 			break
 		}
 		if !pause(ctx, round) {
-			return fmt.Errorf("%s: nobody waits any more; the work goes on", id)
+			return fmt.Errorf("%s: stopped waiting; the operation continues", id)
 		}
 	}
 	if w.deleted {
