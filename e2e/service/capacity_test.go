@@ -70,9 +70,9 @@ func TestScaleInWithoutRoomIsRefused(t *testing.T) {
 func TestScaleInIsRolledBack(t *testing.T) {
 	s := smallService(t)
 	c := s.smallShards(3)
-	s.store(c, "{b}", 550) // slot 3300
-	s.store(c, "{c}", 550) // slot 7365
-	s.store(c, "{a}", 650) // slot 15495
+	s.store(c, "{b}", 700) // slot 3300
+	s.store(c, "{c}", 700) // slot 7365
+	s.store(c, "{a}", 700) // slot 15495
 	s.Must("ModifyReplicationGroupShardConfiguration", "ReplicationGroupId=wide", "NodeGroupCount=2", "NodeGroupsToRemove.NodeGroupToRemove.1=0003", "ApplyImmediately=true")
 	g := s.Available("wide")
 	if len(g.Shards) != 3 {
@@ -82,7 +82,7 @@ func TestScaleInIsRolledBack(t *testing.T) {
 	for _, sh := range g.Shards {
 		s.info(sh.Members[0].Endpoint, "maxmemory_policy", "volatile-lru")
 	}
-	for prefix, keys := range map[string]int{"{b}": 550, "{c}": 550, "{a}": 650} {
+	for prefix, keys := range map[string]int{"{b}": 700, "{c}": 700, "{a}": 700} {
 		names := make([]string, keys)
 		for i := range names {
 			names[i] = fmt.Sprint(prefix, i)
