@@ -223,11 +223,11 @@ func TestScalingThatCannotBe(t *testing.T) {
 	}
 	for want, err := range map[string]error{
 		"replication-group/other does not exist": register("replication-group/other", shardsOf, 1, 2),
-		"must have the form cache-cluster/name":       register("replication-group/shop", nodesOf, 1, 2),
-		"is a standalone redis":                   register("cache-cluster/one", nodesOf, 1, 2),
-		"ScalableDimension must be":                     register("table/x", "dynamodb:table:ReadCapacityUnits", 1, 2),
-		"must be between 1 and 90":                register("replication-group/shop", shardsOf, 3, 2),
-		"must be above 0":                     policy(func(c *autoscaling.TargetTrackingScalingPolicyConfiguration) { c.TargetValue = 0 }),
+		"must have the form cache-cluster/name":  register("replication-group/shop", nodesOf, 1, 2),
+		"is a standalone redis":                  register("cache-cluster/one", nodesOf, 1, 2),
+		"ScalableDimension must be":              register("table/x", "dynamodb:table:ReadCapacityUnits", 1, 2),
+		"must be between 1 and 90":               register("replication-group/shop", shardsOf, 3, 2),
+		"must be above 0":                        policy(func(c *autoscaling.TargetTrackingScalingPolicyConfiguration) { c.TargetValue = 0 }),
 		"does not lower": policy(func(c *autoscaling.TargetTrackingScalingPolicyConfiguration) {
 			c.PredefinedMetricSpecification.PredefinedMetricType = "ElastiCacheReplicaEngineCPUUtilization"
 		}),

@@ -109,14 +109,14 @@ func TestAlarmsThatCannotBe(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "alarms")
 	a, _ := newAlarms(t, path)
 	for want, change := range map[string]func(in *cloudwatch.PutMetricAlarmInput){
-		"not found. Alarm actions must be SNS topics":     func(in *cloudwatch.PutMetricAlarmInput) { in.AlarmActions = []string{"arn:aws:sns:x"} },
-		"does not support anomaly detection":  func(in *cloudwatch.PutMetricAlarmInput) { in.ComparisonOperator = "GreaterThanUpperThreshold" },
-		"must be given":         func(in *cloudwatch.PutMetricAlarmInput) { in.Threshold = nil },
-		"from 1 to EvaluationPeriods":        func(in *cloudwatch.PutMetricAlarmInput) { in.DatapointsToAlarm = new(2) },
-		"multiple of 60":        func(in *cloudwatch.PutMetricAlarmInput) { in.Period = new(7) },
-		"must not exceed one week":        func(in *cloudwatch.PutMetricAlarmInput) { in.EvaluationPeriods = new(1 << 60) },
-		"TreatMissingData must": func(in *cloudwatch.PutMetricAlarmInput) { in.TreatMissingData = "x" },
-		"either Statistic or":   func(in *cloudwatch.PutMetricAlarmInput) { in.Statistic = "" },
+		"not found. Alarm actions must be SNS topics": func(in *cloudwatch.PutMetricAlarmInput) { in.AlarmActions = []string{"arn:aws:sns:x"} },
+		"does not support anomaly detection":          func(in *cloudwatch.PutMetricAlarmInput) { in.ComparisonOperator = "GreaterThanUpperThreshold" },
+		"must be given":                               func(in *cloudwatch.PutMetricAlarmInput) { in.Threshold = nil },
+		"from 1 to EvaluationPeriods":                 func(in *cloudwatch.PutMetricAlarmInput) { in.DatapointsToAlarm = new(2) },
+		"multiple of 60":                              func(in *cloudwatch.PutMetricAlarmInput) { in.Period = new(7) },
+		"must not exceed one week":                    func(in *cloudwatch.PutMetricAlarmInput) { in.EvaluationPeriods = new(1 << 60) },
+		"TreatMissingData must":                       func(in *cloudwatch.PutMetricAlarmInput) { in.TreatMissingData = "x" },
+		"either Statistic or":                         func(in *cloudwatch.PutMetricAlarmInput) { in.Statistic = "" },
 		"must not set MetricName": func(in *cloudwatch.PutMetricAlarmInput) {
 			in.Metrics = []cloudwatch.MetricDataQuery{{Id: "a", Expression: "1"}}
 		},
