@@ -329,6 +329,11 @@ func (e *errand) run(t *testing.T, hosts []*host, id string, lose func() (lost *
 	if lost != nil {
 		back(lost)
 		lost.answers()
+		// It forwards requests before it has a lease again, and gets no new nodes until then.
+		harness.Eventually(t, harness.Patience, "no host is silent", func() (bool, string) {
+			text, err := other.Ask("DescribeHosts")
+			return err == nil && !strings.Contains(string(text), ">silent<"), fmt.Sprint(string(text), err)
+		})
 	}
 	if _, err := other.Group(id); err == nil {
 		for _, h := range hosts {
