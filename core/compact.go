@@ -113,7 +113,8 @@ func (p *compaction) stepIn(s *Store, sh *shard) (more bool) {
 	for p.pos < len(sh.spaces) && (sh.spaces[p.pos] == nil || p.bucket >= sh.spaces[p.pos].tab.Buckets()) {
 		p.pos, p.bucket = p.pos+1, 0
 	}
-	moved, more := 0, true
+	var moved int
+	more = true
 	switch last := len(p.later) - 1; {
 	case last >= 0:
 		if p.from, moved = s.compactPiece(p.later[last], p.from); p.from == 0 {

@@ -3,6 +3,7 @@
 package core
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 )
@@ -45,7 +46,7 @@ func TestLimitBelowTheEmptyStoreEvictsAll(t *testing.T) {
 	tx := s.NewTx()
 	tx.Enter()
 	defer tx.Leave()
-	if err := tx.MakeRoom(1); err != ErrFull || s.Len(0) != 0 {
+	if err := tx.MakeRoom(1); !errors.Is(err, ErrFull) || s.Len(0) != 0 {
 		t.Errorf("%d keys are left after a write: %v", s.Len(0), err)
 	}
 }
@@ -58,7 +59,7 @@ func TestHugeClientBuffersEvictNothing(t *testing.T) {
 	tx := s.NewTx()
 	tx.Enter()
 	defer tx.Leave()
-	if err := tx.MakeRoom(1); err != ErrFull || s.Len(0) != 1000 {
+	if err := tx.MakeRoom(1); !errors.Is(err, ErrFull) || s.Len(0) != 1000 {
 		t.Errorf("%d keys are left: %v", s.Len(0), err)
 	}
 }

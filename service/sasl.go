@@ -81,11 +81,11 @@ func (l *link) statsWithSASL(patience time.Duration, secret string) (lines []str
 }
 
 func (l *link) sendFrame(opcode byte, key, value string) error {
-	frame := make([]byte, binaryHeader)
+	var frame [binaryHeader]byte
 	frame[0], frame[1] = binaryRequest, opcode
 	binary.BigEndian.PutUint16(frame[2:], uint16(len(key)))
 	binary.BigEndian.PutUint32(frame[8:], uint32(len(key)+len(value)))
-	_, err := l.conn.Write(append(frame, key+value...))
+	_, err := l.conn.Write(append(frame[:], key+value...))
 	return err
 }
 

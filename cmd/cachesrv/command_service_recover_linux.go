@@ -32,7 +32,7 @@ copy the new secret there, and start it with --host, --zone and --join. It keeps
 		Args: noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if !force {
-				return errors.New(recoverWarning + "\nTo go on, add --force")
+				return errors.New("not confirmed. " + recoverWarning + "\nTo proceed, add --force")
 			}
 			dir, err := filepath.Abs(dir)
 			if err != nil {

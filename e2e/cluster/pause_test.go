@@ -4,24 +4,12 @@ package cluster
 
 import (
 	"fmt"
-	"slices"
-	"strconv"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/cachesrv/cachesrv/e2e/harness"
 )
-
-// replicaOf returns the replica of a primary.
-func (s *six) replicaOf(primary *harness.Server) *harness.Server {
-	s.t.Helper()
-	i := slices.IndexFunc(s.nodes, func(n *harness.Server) bool { return n.Info("master_port") == strconv.Itoa(primary.Port) })
-	if i < 0 {
-		s.t.Fatalf("%s has no replica", primary.Addr)
-	}
-	return s.nodes[i]
-}
 
 // threeAndReplica makes a cluster of three primaries with a replica of the first, which serves the key bar. It returns
 // when the replica is in sync, and the loss of any one node leaves a quorum.

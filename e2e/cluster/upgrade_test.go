@@ -97,3 +97,13 @@ func TestRollingUpgrade(t *testing.T) {
 		})
 	}
 }
+
+// replicaOf returns the replica of a primary.
+func (s *six) replicaOf(primary *harness.Server) *harness.Server {
+	s.t.Helper()
+	i := slices.IndexFunc(s.nodes, func(n *harness.Server) bool { return n.Info("master_port") == strconv.Itoa(primary.Port) })
+	if i < 0 {
+		s.t.Fatalf("%s has no replica", primary.Addr)
+	}
+	return s.nodes[i]
+}

@@ -59,9 +59,9 @@ func (s *service) saslSession(at endpoint, password string, opcode byte, extras,
 		opcode             byte
 		extras, key, value string
 	}{{0x21, "", "PLAIN", "\x00default\x00" + password}, {opcode, extras, key, ""}} {
-		header := make([]byte, 24)
+		var header [24]byte
 		header[0], header[1], header[3], header[4], header[11] = 0x80, r.opcode, byte(len(r.key)), byte(len(r.extras)), byte(len(r.extras+r.key+r.value))
-		if _, err := conn.Write(append(header, r.extras+r.key+r.value...)); err != nil {
+		if _, err := conn.Write(append(header[:], r.extras+r.key+r.value...)); err != nil {
 			return "", err
 		}
 		if _, err := io.ReadFull(in, header); err != nil {

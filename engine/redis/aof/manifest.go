@@ -57,7 +57,7 @@ var (
 	ErrSequence  = errors.New("Found a non-monotonic sequence number")
 	ErrType      = errors.New("Unknown AOF file type")
 	ErrTwice     = errors.New("Found the same file twice")
-	ErrSum       = errors.New("The AOF manifest file has a checksum mismatch")
+	ErrSum       = errors.New("The AOF manifest file has a checksum mismatch") //nolint:staticcheck // capitalized like redis-server's messages about the manifest
 	ErrTooLong   = errors.New("The AOF manifest file is too long")
 	errNoNewline = fmt.Errorf("%w: the last line is unterminated", ErrFormat)
 )

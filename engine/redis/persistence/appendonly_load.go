@@ -262,11 +262,14 @@ func (r *logLoader) file(entry aof.Entry, last bool) (end int64, err error) {
 	}
 	switch {
 	case res.Unknown:
+		//nolint:staticcheck // begins as redis-server's message does
 		return 0, fmt.Errorf("Bad file format reading the append only file: %w. The record is intact, but this server cannot run it. Do not truncate the file: "+
 			"load it into the server that wrote it (with its modules and rename-command lines), delete or convert the data that needs the command, and run BGREWRITEAOF there", res.Damage)
 	case !last || !res.Torn:
+		//nolint:staticcheck // begins as redis-server's message does
 		return 0, fmt.Errorf("Bad file format reading the append only file: %w. Back up the directory, inspect the damage with cachesrv check aof %s, then truncate the file with --fix", res.Damage, path)
 	case !e.settings.Bool("aof-load-truncated"):
+		//nolint:staticcheck // begins as redis-server's message does
 		return 0, fmt.Errorf("Unexpected end of file reading the append only file: %w. Truncate it with cachesrv check aof --fix %s, or start with aof-load-truncated yes", res.Damage, path)
 	}
 	e.log.Warn("!!! Warning: short read while loading the AOF file "+entry.Name+"!!! Truncating the AOF after the last complete record, because aof-load-truncated is enabled",
@@ -287,6 +290,7 @@ func (r *logLoader) cutOff(f vfs.File, path string, size int64, last bool) error
 	case !last:
 		return fmt.Errorf("Bad file format reading the append only file: %w", err)
 	case !r.a.e.settings.Bool("aof-load-truncated"):
+		//nolint:staticcheck // begins as redis-server's message does
 		return fmt.Errorf("Unexpected end of file reading the append only file: %w. Truncate it with cachesrv check aof --fix %s, or start with aof-load-truncated yes", err, path)
 	}
 	r.a.e.log.Warn("!!! Warning: short read while loading the AOF file "+path+"!!! Truncating the AOF after the last complete record, because aof-load-truncated is enabled",
