@@ -42,6 +42,11 @@ func (c *Claim) known() bool {
 	return c.Position.History != ""
 }
 
+// has reports whether the server has all data of a position. Earlier releases report only an offset.
+func (c *Claim) has(p *Position) bool {
+	return c.Position.Contains(p) || c.Position == nil && c.Offset >= p.Offset
+}
+
 // exceeds reports whether c has all data of o, and more.
 func (c *Claim) exceeds(o *Claim) bool {
 	return o.empty() && !c.empty() || c.Position.Contains(o.Position) && !o.Position.Contains(c.Position)
@@ -152,13 +157,14 @@ func (e *Election) Decide(now time.Duration, s *State, seen *Sighting) Outcome {
 		return Outcome{Change: b.promotion(b.claims[i])}
 	}
 	best := b.best()
-	if best == nil {
-		return Outcome{Blocked: "no reachable replica may be promoted"}
-	}
-	if why := b.objection(best); why != "" {
-		return Outcome{Blocked: why}
+	why := "no reachable replica may be promoted"
+	if best != nil {
+		why = b.objection(best)
 	}
 	switch {
+	case why != "":
+		e.since = now // the server that ends this may be the first of several to return
+		return Outcome{Blocked: why}
 	case best.Passive:
 		return Outcome{Await: best.ID}
 	case now-e.since < b.patience(best, now < e.starting):
@@ -245,6 +251,9 @@ func (b *ballot) objection(c *Claim) string {
 		}
 		return fmt.Sprintf("no candidate is known to have every acknowledged write; waiting for %s", holder.name())
 	}
+	if o := find(b.claims, former); o != nil && o.Unfit && o.exceeds(c) {
+		return fmt.Sprintf("the primary %s has writes that no candidate has, but is stopping or has a fault", b.s.Find(former).name())
+	}
 	p := b.absent(func(m *Member) bool { return m.ID == former })
 	if p == nil {
 		return ""
@@ -254,7 +263,7 @@ func (b *ballot) objection(c *Claim) string {
 		sightings = append(sightings, o.Seen)
 	}
 	for _, seen := range sightings {
-		if seen != nil && seen.Stop.concerns(p, b.s.Term) && !c.Position.Contains(&seen.Stop.Position) {
+		if seen != nil && seen.Stop.concerns(p, b.s.Term) && !c.has(&seen.Stop.Position) {
 			return fmt.Sprintf("the primary %s was stopped with writes that no candidate has; waiting for it", p.name())
 		}
 		witnessed = witnessed || seen != nil && (seen.Boot == p.Boot || p.Boot == "")

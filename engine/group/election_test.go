@@ -72,6 +72,7 @@ func TestElection(t *testing.T) {
 		{"the primary was stopped with as much", false, "", stopped, []Claim{at("a", "h", 20)}, "a", ""},
 		{"the primary has loaded an old snapshot", true, "", nil, []Claim{at("p", "h", 5), at("a", "h", 10)}, "a", ""},
 		{"one from before there were replicas", true, "", nil, []Claim{at("p", "", 0), at("a", "h", 10)}, "a", ""},
+		{"the primary has more, and is stopping again", true, "", nil, []Claim{at("p", "h", 20, unfit), at("a", "h", 10)}, "blocked", ""},
 		{"the primary has come back empty", true, "", nil, []Claim{at("p", "", 0, empty), at("a", "h", 10)}, "a", ""},
 		{"the primary has everything", true, "", nil, []Claim{at("p", "h", 10), at("a", "h", 10)}, "p", ""},
 		{"a later history wins over a longer one", true, "", nil, []Claim{at("p", "i", 15, forked), at("b", "h", 90)}, "p", ""},
@@ -115,6 +116,20 @@ func TestAnElectionWaitsForServersThatMayHaveMore(t *testing.T) {
 	}
 	if out, after := decide(s, nil, at("p", "h", 5), at("a", "h", 5)); out.Change == nil || after != 0 {
 		t.Errorf("%+v after %v, with every server present", out, after)
+	}
+}
+
+func TestTheWaitStartsWhenAnElectionIsNoLongerBlocked(t *testing.T) {
+	s := &State{Term: 3, Level: Level, Last: "p", Members: []Member{{ID: "p", Port: 1, Synced: 3}, {ID: "a", Port: 2, Synced: 3}, {ID: "b", Port: 3, Synced: 3}}}
+	e, term := &Election{}, func(c *Claim) { c.Term = 3 }
+	for now := time.Duration(0); now <= time.Minute; now += time.Second {
+		if e.Claim(now, at("a", "h", 10, term)); e.Decide(now, s, nil).Blocked == "" {
+			t.Fatal("the election does not wait for a primary that it has not seen")
+		}
+	}
+	e.Claim(time.Minute, at("p", "h", 5, term))
+	if out := e.Decide(time.Minute, s, nil); out != (Outcome{}) {
+		t.Errorf("%+v, without waiting for the third server", out)
 	}
 }
 

@@ -46,6 +46,7 @@ func (s *Stop) concerns(m *Member, term uint64) bool {
 // Sighting is what a process knows first hand about another member: it has been connected to one of its processes, and
 // so would have received that one's Stop.
 type Sighting struct {
-	Boot string
-	Stop *Stop `json:",omitempty"`
+	Boot  string
+	Level int   `json:",omitempty"` // that the process implements
+	Stop  *Stop `json:",omitempty"`
 }

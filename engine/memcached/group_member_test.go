@@ -92,7 +92,7 @@ func TestGroupTakeover(t *testing.T) {
 	t.Parallel()
 	g := newGroup(t, 2)
 	g[0].set("k")
-	if got := g[1].ask("group takeover\r\n"); !strings.HasPrefix(got, "SERVER_ERROR the group has a working primary") {
+	if got := g[1].ask("group takeover\r\n"); !strings.HasPrefix(got, "SERVER_ERROR the primary is running") {
 		t.Fatalf("with a primary: %q", got)
 	}
 	g[0].stop() // the only voter

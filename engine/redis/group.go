@@ -4,6 +4,7 @@ package redis
 
 import (
 	"math"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -33,6 +34,7 @@ type membership struct {
 	durability *config.Value            // replication-durability
 	needed     atomic.Pointer[[]string] // replicas that have to have a change before it is safe
 	safe       atomic.Uint64            // up to where they do
+	counting   sync.Mutex               // held while safe is computed, so that an older result never replaces a newer one
 }
 
 func (g *membership) init(e *Engine) error {

@@ -42,6 +42,7 @@ func (g *membership) count() {
 	if !g.on || g.durability.Int() == 0 {
 		return
 	}
+	g.counting.Lock()
 	safe := uint64(math.MaxUint64)
 	if needed := g.needed.Load(); needed != nil {
 		links := g.e.replicas.online()
@@ -55,7 +56,9 @@ func (g *membership) count() {
 			safe = min(safe, has)
 		}
 	}
-	if g.safe.Swap(safe) != safe {
+	changed := g.safe.Swap(safe) != safe
+	g.counting.Unlock()
+	if changed {
 		g.release()
 	}
 }

@@ -135,7 +135,8 @@ func (e *Engine) prepareStop(w stopWish) (err error) {
 		}
 		return err
 	}
-	if !hasty && (e.data.Log() != nil || err == nil && !w.nosave && (w.save || e.data.SavesByRule())) {
+	saved := err == nil && (w.save || e.data.SavesByRule()) || e.settings.Get("memory-file") != ""
+	if !hasty && (e.data.Log() != nil || saved && !w.nosave) {
 		e.group.stopped()
 	}
 	return nil

@@ -366,7 +366,13 @@ func (w *world) disaster() (planned bool) {
 	w.mu.Lock()
 	w.forced = true
 	w.mu.Unlock()
-	if err := w.order(survivor, "takeover"); err != nil && !strings.Contains(err.Error(), "has a working primary") {
+	if primary := w.primary(0); primary != survivor && primary.live() != nil {
+		if err := w.order(survivor, "takeover"); err == nil || !strings.Contains(err.Error(), "the primary is running") {
+			w.violate(2, "a takeover beside the running primary %s was not refused: %v", primary, err)
+		}
+		survivor = primary
+	}
+	if err := w.order(survivor, "takeover"); err != nil {
 		w.violate(5, "the takeover has failed: %v", err)
 	}
 	since := time.Now()

@@ -3,6 +3,7 @@
 package member
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -314,9 +315,6 @@ func (m *Member) enter(entry []byte, from string) (found string, err error) {
 		if len(m.Agreed().Members()) == 0 {
 			return "", errFounding
 		}
-		if err := m.outdated(&c.Member); err != nil {
-			return "", err
-		}
 		at := control(&c.Member)
 		conn, _, err := m.dial(c.Member.ID, at, false, patience)
 		if err != nil {
@@ -330,7 +328,7 @@ func (m *Member) enter(entry []byte, from string) (found string, err error) {
 			return found, fmt.Errorf("other members cannot reach it at %s (set replica-announce-ip, or cluster-announce-ip in a cluster): %w", at, err)
 		}
 		_ = conn.Close()
-		if err := m.twin(&c.Member); err != nil {
+		if err := cmp.Or(m.twin(&c.Member), m.outdated(&c.Member)); err != nil {
 			return "", err
 		}
 	}

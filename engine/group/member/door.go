@@ -59,6 +59,7 @@ type welcome struct {
 	Met      map[string]string `json:",omitempty"` // where others were, if nobody leads
 	Within   string            `json:",omitempty"` // to who is still in the log that this member's own has taken the place of: that one
 
+	Level      int         `json:",omitempty"`
 	Generation string      `json:",omitempty"`
 	Stop       *group.Stop `json:",omitempty"`
 }
@@ -187,9 +188,9 @@ func (d *door) greet(raw net.Conn) {
 		d.end(raw)
 		return
 	}
-	w := welcome{ID: m.id, Boot: m.boot, Error: m.refusal(&g), Generation: m.generation, Stop: m.stopNotice()}
+	w := welcome{ID: m.id, Boot: m.boot, Error: m.refusal(&g), Level: group.Level, Generation: m.generation, Stop: m.stopNotice()}
 	if host, _, err := net.SplitHostPort(raw.RemoteAddr().String()); err == nil && g.Group == m.o.Group {
-		m.sighted(g.From, g.Boot, g.Stop)
+		m.sighted(g.From, group.Sighting{Boot: g.Boot, Level: g.Level, Stop: g.Stop})
 		if at := net.JoinHostPort(host, strconv.Itoa(g.Door)); g.Generation > m.generation || m.isMistakenFounder(&g) {
 			m.supersede(g.Generation, at)
 		}
@@ -290,7 +291,7 @@ func (m *Member) connect(g *greeting, address string, patience time.Duration) (n
 	if w.ID != "" { // also if it is not the one that was looked for
 		m.met.note(w.ID, address)
 		m.met.hear(w.Met)
-		m.sighted(w.ID, w.Boot, w.Stop)
+		m.sighted(w.ID, group.Sighting{Boot: w.Boot, Level: w.Level, Stop: w.Stop})
 	}
 	if w.Error == errGeneration.Error() && w.Generation > m.generation {
 		m.supersede(w.Generation, address)

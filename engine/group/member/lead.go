@@ -118,8 +118,17 @@ func (m *Member) arrange() {
 // upgrade raises the level of the groups once every member of the log implements it.
 func (m *Member) upgrade() {
 	a := m.Agreed()
+	if a == m.upgraded {
+		return
+	}
 	members := a.Members()
-	if a == m.upgraded || slices.ContainsFunc(members, func(o group.Member) bool { return o.Level < group.Level }) {
+	m.mu.Lock()
+	outdated := slices.ContainsFunc(members, func(o group.Member) bool {
+		seen := m.seen[o.ID] // a Raft snapshot written by an earlier release lacks the levels
+		return o.Level < group.Level && (seen == nil || seen.Boot != o.Boot || seen.Level < group.Level)
+	})
+	m.mu.Unlock()
+	if outdated {
 		return
 	}
 	for _, o := range members {

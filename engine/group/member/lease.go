@@ -4,6 +4,7 @@ package member
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine/group"
@@ -22,20 +23,24 @@ func (m *Member) clockSkew(now time.Time) time.Duration {
 	return m.o.System.Now().Round(0).Sub(m.started.Round(0)) - now.Sub(m.started)
 }
 
-// publish passes the lease to the server. mu is held, so that the calls keep their order.
-//
-// A wall clock that jumps ahead cannot be told from a suspended host, whose monotonic clock has stopped while its lease
-// ran out. The server checks both clocks and stops at once. It gets a lease again only from later heartbeats.
-func (m *Member) publish() {
-	if m.o.Server == nil {
-		return
-	}
-	skew := m.clockSkew(time.Now())
+// checkClock notices a wall clock that has jumped ahead. That cannot be told from a suspended host, whose monotonic
+// clock has stopped while leases ran out. The server checks both clocks and stops at once, and from here on only later
+// heartbeats count. mu is held.
+func (m *Member) checkClock() {
+	now := time.Now()
+	skew := m.clockSkew(now)
 	if skew-m.skew > mostStep {
 		m.node.Suspended(m.clock())
-		m.behind = m.o.Patience != nil
+		m.jumped, m.behind = now, m.o.Patience != nil && m.o.Server != nil
 	}
 	m.skew = skew
+}
+
+// publish passes the lease to the server. mu is held, so that the calls keep their order.
+func (m *Member) publish() {
+	if m.checkClock(); m.o.Server == nil {
+		return
+	}
 	var needed []string
 	if m.node.Leads() {
 		for _, o := range m.node.Needed() {
@@ -58,15 +63,14 @@ func (m *Member) leaseEnd(until time.Duration) time.Time {
 	switch {
 	case until == 0, m.deserted, m.closing():
 		return time.Time{}
-	case until != group.Forever:
-		return m.started.Add(until)
-	case m.o.Patience == nil:
-		return m.started.Add(forever)
+	case m.o.Patience == nil || slices.ContainsFunc(m.node.State().Members, func(o group.Member) bool { return o.InStep }):
+		return m.started.Add(min(until, forever))
 	}
-	if m.touch(); m.behind {
+	// Without an in-sync replica, a cluster may replace this primary by force once it is marked as failed.
+	if m.touch(); m.behind || m.touched.IsZero() {
 		return time.Time{}
 	}
-	return m.touched.Add(m.o.Patience())
+	return m.started.Add(min(until, m.touched.Sub(m.started)+m.o.Patience()))
 }
 
 // touch records when this member last heard from the Raft leader. mu is held.
@@ -139,12 +143,13 @@ func (m *Member) grant(q *grantRequest) (time.Duration, error) {
 	if m.o.Patience != nil { // a forced failover relies on it
 		length = min(length, m.o.Patience())
 	}
-	left := length - time.Since(m.Confirmed())
-	if left <= 0 || m.consensus.raft.CurrentTerm() != term {
-		return 0, errNoLeader
-	}
+	confirmed := m.Confirmed()
+	left := length - time.Since(confirmed)
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.checkClock(); left <= 0 || confirmed.Before(m.jumped) || m.consensus.raft.CurrentTerm() != term {
+		return 0, errNoLeader
+	}
 	m.grants.term = term
 	name, s := m.agreed.Group(q.ID)
 	if s.Primary != q.ID || s.Term != q.Term || m.grants.fenced[name] {

@@ -122,6 +122,7 @@ type Member struct {
 	next      chan struct{}              // closed when obeyed has grown
 	said      string                     // the last reason why there is no failover, in the log
 	skew      time.Duration              // of the wall clock against the monotonic one, at the last look
+	jumped    time.Time                  // when the wall clock last jumped ahead
 	sync      bool                       // Place.Sync at the last heartbeat
 	grants    grants                     // as the Raft leader
 	blocked   map[string]string          // as the Raft leader, by group: why its election cannot end
@@ -272,7 +273,7 @@ func (m *Member) start(name string, f func()) {
 	})
 }
 
-// clock is the member's monotonic clock. It may stop while the host is suspended: see publish.
+// clock is the member's monotonic clock. It may stop while the host is suspended: see checkClock.
 func (m *Member) clock() time.Duration { return time.Since(m.started) }
 
 // State is what the member knows to be agreed about its group.

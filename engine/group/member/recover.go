@@ -25,7 +25,7 @@ const (
 var (
 	errGeneration = errors.New("the group has been recovered without one of these two members")
 	errNoMember   = errors.New("this server is not a member of its group at the moment")
-	errAlive      = errors.New("the group has a working primary; a planned failover changes it without losing writes")
+	errAlive      = errors.New("the primary is running; use a planned failover, or send it the takeover if it has lost its quorum")
 	errLastCopy   = errors.New("no in-sync replica can take over, so this primary's data would leave the group with it")
 )
 
@@ -76,7 +76,7 @@ func (s *Membership) replace(change func(old *Member, o *Options) (reopen bool, 
 	s.mu.Unlock()
 	m.Close()
 	o := m.o
-	o.ID, o.Former, o.Alone, o.generation = m.id, "", false, ""
+	o.ID, o.Zone, o.Former, o.Alone, o.generation = m.id, m.At().Zone, "", false, ""
 	if _, plain := o.Begin.(one); plain {
 		o.Begin = nil
 	}
@@ -133,6 +133,8 @@ func (s *Membership) TakeOver() error {
 			return errNoMember
 		case m.MostAnswer() && m.joined() && !m.consensus.files.refused.Load():
 			return errors.New("most voters respond, and should elect a Raft leader soon")
+		case m.primaryResponds(): // the new generation would depose it
+			return errAlive
 		}
 		m.log.Warn("Taking over without a quorum. Writes that only the missing members have are lost")
 		if err := s.replace(func(old *Member, o *Options) (bool, error) {
@@ -146,6 +148,24 @@ func (s *Membership) TakeOver() error {
 		}
 	}
 	return m.Force()
+}
+
+// primaryResponds reports whether any other member of the Raft log says that it is the primary.
+func (m *Member) primaryResponds() (responds bool) {
+	others := m.Others()
+	replies := make(chan bool, len(others))
+	for _, at := range others {
+		m.start("search for the primary", func() {
+			leads := false
+			defer func() { replies <- leads }()
+			r, err := m.ask("", at, &request{Report: true})
+			leads = err == nil && r.Acknowledged
+		})
+	}
+	for range others {
+		responds = <-replies || responds
+	}
+	return responds
 }
 
 // Force has this replica promoted although other servers may have more data, and waits for that. The Raft leader still

@@ -107,11 +107,11 @@ func (m *Member) stopNotice() *group.Stop {
 }
 
 // sighted records a connection to a member, with the notice that it carried. A notice stays until a later one comes.
-func (m *Member) sighted(id, boot string, stop *group.Stop) {
+func (m *Member) sighted(id string, s group.Sighting) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if before := m.seen[id]; stop == nil && before != nil {
-		stop = before.Stop
+	if before := m.seen[id]; s.Stop == nil && before != nil {
+		s.Stop = before.Stop
 	}
-	m.seen[id] = &group.Sighting{Boot: boot, Stop: stop}
+	m.seen[id] = &s
 }
