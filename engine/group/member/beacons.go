@@ -19,11 +19,11 @@ const (
 )
 
 // acknowledge responds to a heartbeat.
-func (m *Member) acknowledge(b group.Beacon) *reply {
+func (m *Member) acknowledge(b group.Beacon, unleased bool) *reply {
 	m.mu.Lock()
 	r := &reply{Acknowledged: m.node.Acknowledge(m.clock(), b), Renounced: m.node.Renounced()}
 	if r.Acknowledged {
-		m.cut = false
+		m.cut, m.health.unleased = false, unleased
 	}
 	m.mu.Unlock()
 	if m.o.Server != nil {
@@ -104,8 +104,9 @@ func (m *Member) beaconTo(id string) {
 			place := m.o.Server.Place()
 			m.mu.Lock()
 			b.Sent, b.Short, m.sync = m.clock(), place.Sync && !slow, place.Sync
+			unleased := m.node.Until() <= b.Sent
 			m.mu.Unlock()
-			r, err := call(conn, &request{Beacon: &b}, patience)
+			r, err := call(conn, &request{Beacon: &b, Unleased: unleased}, patience)
 			if slow = m.clock()-b.Sent > group.ShortLease/4; err != nil {
 				_ = conn.Close()
 				conn = nil

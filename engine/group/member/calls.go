@@ -23,6 +23,7 @@ import (
 // request is one question; one of its fields is set.
 type request struct {
 	Beacon   *group.Beacon `json:",omitempty"` // from the primary to another server
+	Unleased bool          `json:",omitempty"` // Beacon: the primary has no lease
 	HandOver bool          `json:",omitempty"` // to the primary
 	To       string        `json:",omitempty"` // HandOver: the address of the replica; "": any
 	Claim    *group.Claim  `json:",omitempty"` // the others go to the leader of the consensus
@@ -90,7 +91,7 @@ func (m *Member) serve(conn net.Conn) {
 
 func (m *Member) answer(q *request) *reply {
 	if q.Beacon != nil {
-		return m.acknowledge(*q.Beacon)
+		return m.acknowledge(*q.Beacon, q.Unleased)
 	}
 	if q.HandOver && m.o.Server != nil {
 		if err := m.o.Server.HandOver(q.To); err != nil {

@@ -38,8 +38,9 @@ func (s Status) String() string {
 
 // health is what a Status is made from, besides the state. The member's mu guards it.
 type health struct {
-	join    error  // of the last attempt to join
-	blocked string // the Raft leader's response to the last claim
+	join     error  // of the last attempt to join
+	blocked  string // the Raft leader's response to the last claim
+	unleased bool   // the primary had no lease at its last heartbeat, and may have been replaced
 
 	last   Status    // at the last look
 	since  time.Time // when its code appeared
@@ -91,7 +92,7 @@ func (m *Member) status() Status {
 		return Status{Code: StatusOK}
 	case fault != "":
 		return Status{StatusFault, fault}
-	case m.o.Server != nil && s.Find(m.id).InStep && !m.node.Orphaned(now):
+	case m.o.Server != nil && s.Find(m.id).InStep && !m.node.Orphaned(now) && (!quorumLost || !m.health.unleased):
 		return Status{Code: StatusOK}
 	case quorumLost:
 		return noQuorum
