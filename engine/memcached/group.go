@@ -144,7 +144,7 @@ func (g *membership) demote() {
 
 // Place implements member.Server.
 func (g *membership) Place() member.Place {
-	h, offset := position(g.e.replicas.log)
+	h, offset := logPosition(g.e.replicas.log)
 	p := member.Place{Priority: 100, History: h.ID, Offset: offset, Sync: g.waits.on(), Waiting: g.Holds(g.waits.safe.Load()), Fault: g.faults.reason()}
 	if r := g.e.replica.Load(); p.Fault == "" && r.follows() {
 		p.Follows = r.up.Load()
@@ -154,7 +154,7 @@ func (g *membership) Place() member.Place {
 
 // position is that of the change log. known is false during a full sync, and for the id that a new process starts with.
 func (g *membership) position() (h changelog.History, offset uint64, known bool) {
-	h, offset = position(g.e.replicas.log)
+	h, offset = logPosition(g.e.replicas.log)
 	return h, offset, g.on && h.ID != "" && (h.Foreign || g.led.Load())
 }
 

@@ -117,7 +117,7 @@ func (r *replica) Removed(int, []byte, core.RemoveReason) {}
 
 // position is where the items are in the stream. The id is empty if they belong to no history.
 func (r *replica) position() changelog.Stretch {
-	h, end := position(r.log)
+	h, end := logPosition(r.log)
 	return changelog.Stretch{ID: h.ID, End: end}
 }
 

@@ -14,8 +14,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine/psync"
 )
 
-// position returns a log's history with the offset that belongs to it. The id is empty while a full sync is incomplete.
-func position(log *changelog.Log) (changelog.History, uint64) {
+// logPosition returns a log's history with the offset that belongs to it. The id is empty while a full sync is incomplete.
+func logPosition(log *changelog.Log) (changelog.History, uint64) {
 	for {
 		h, end := log.History(), log.End()
 		if log.History().ID == h.ID {
@@ -34,7 +34,7 @@ const (
 )
 
 func lineageOf(log *changelog.Log) lineage {
-	h, end := position(log)
+	h, end := logPosition(log)
 	return append(lineage{{ID: h.ID, End: end}}, h.Was...)
 }
 

@@ -1,3 +1,5 @@
+// The former name of the counter of failed logins.
+
 package acl
 
 import "github.com/cachesrv/cachesrv/engine/internal/penalty"
