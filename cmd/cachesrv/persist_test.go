@@ -72,7 +72,7 @@ func TestDataOutlivesTheProgram(t *testing.T) {
 	for _, args := range [][]string{{"check", "rdb", name}, {"--port=" + port, "--dir=" + dir}} {
 		cmd := program(t, "cachesrv", args...)
 		out, err := cmd.CombinedOutput()
-		if err == nil || cmd.ProcessState.ExitCode() != 1 || !strings.Contains(string(out), fmt.Sprintf("%s: offset %d: the checksum", name, len(b)-8)) {
+		if err == nil || cmd.ProcessState.ExitCode() != 1 || !strings.Contains(string(out), fmt.Sprintf("%s: offset %d: file checksum mismatch", name, len(b)-8)) {
 			t.Errorf("%q: %v\n%s", args, err, out)
 		}
 	}

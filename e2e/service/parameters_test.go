@@ -64,7 +64,7 @@ func (s *service) saslSession(at endpoint, password string, opcode byte, extras,
 		if _, err := conn.Write(append(header[:], r.extras+r.key+r.value...)); err != nil {
 			return "", err
 		}
-		if _, err := io.ReadFull(in, header); err != nil {
+		if _, err := io.ReadFull(in, header[:]); err != nil {
 			return "", err
 		}
 		if _, err := in.Discard(int(binary.BigEndian.Uint32(header[8:]))); err != nil {
