@@ -237,6 +237,7 @@ func Open(o Options) (*Member, error) {
 	m.start("elections", m.lead)
 	m.start("voters", m.arrange)
 	m.start("role", m.roles)
+	m.start("status", m.logStatus)
 	return m, nil
 }
 
@@ -434,7 +435,6 @@ func (m *Member) run() {
 		m.mu.Unlock()
 		due = now + next
 		t.Reset(next)
-		m.logStatus()
 		if behind {
 			m.once("catching up", m.catchUp)
 		}

@@ -41,10 +41,6 @@ type health struct {
 	join     error  // of the last attempt to join
 	blocked  string // the Raft leader's response to the last claim
 	unleased bool   // the primary had no lease at its last heartbeat, and may have been replaced
-
-	last   Status    // at the last look
-	since  time.Time // when its code appeared
-	logged Status
 }
 
 const panicked = "a background task has panicked; restart this server"
@@ -110,29 +106,26 @@ func (m *Member) status() Status {
 	return Status{StatusNoPrimary, "a failover is in progress"}
 }
 
-// logStatus logs a status once when it has lasted for a while, and its end.
+// logStatus logs once why the member is not ready when that has lasted for a while, and when it is ready again. Being
+// ready for a single look, as a primary with a flickering lease is, does not count.
 func (m *Member) logStatus() {
-	s := m.Status()
-	m.mu.Lock()
-	h := &m.health
-	if s.Code != h.last.Code {
-		h.since = time.Now()
-	}
-	h.last = s
-	// The errors of attempts to join vary, and say logs them.
-	repeated := s == h.logged || s.Code == h.logged.Code && s.Code != StatusNoPrimary
-	bad := s.Code != StatusOK && !repeated && time.Since(h.since) >= settle
-	recovered := s.Code == StatusOK && h.logged != Status{}
-	if bad {
-		h.logged = s
-	} else if recovered {
-		h.logged = Status{}
-	}
-	m.mu.Unlock()
-	if bad {
-		m.log.Warn("This member is not ready", "status", s.Code, "reason", s.Reason)
-	} else if recovered {
-		m.log.Info("This member is ready again")
+	var last, logged Status
+	ready := time.Now() // when it last was
+	for m.rest(restTick); !m.closing(); m.rest(restTick) {
+		s := m.Status()
+		steady := s.Code == last.Code
+		// Only an election's reasons are worth a line each: the errors of attempts to join vary, and say logs them.
+		repeated := s == logged || s.Code == logged.Code && s.Code != StatusNoPrimary
+		switch last = s; {
+		case s.Code == StatusOK && steady:
+			if ready = time.Now(); logged != (Status{}) {
+				logged = Status{}
+				m.log.Info("This member is ready again")
+			}
+		case s.Code != StatusOK && steady && !repeated && time.Since(ready) >= settle:
+			logged = s
+			m.log.Warn("This member is not ready", "status", s.Code, "reason", s.Reason)
+		}
 	}
 }
 
