@@ -272,7 +272,7 @@ func TestHangupReloads(t *testing.T) {
 	}
 	put("foo bar\n")
 	signalTo(t, cmd.Process, syscall.SIGHUP)
-	got += until(t, log, "cannot reload TLS certificates")
+	got += until(t, log, "configuration not reloaded")
 	if !strings.Contains(got, "r.conf:2") || strings.Contains(got, "sesame") {
 		t.Errorf("the log:\n%s", got)
 	}
