@@ -18,7 +18,7 @@ type observations struct {
 	writes     map[string]*operation // the acknowledged ones, by token
 	lastWrite  map[int]*operation    // by shard
 	promotions []promotion
-	promoted   chan *process // for observe
+	elected    chan *process // for observe
 
 	destroyed   map[string]time.Time // by token: when a process that held it last exited without saving it
 	overwritten map[string]erasure   // by token: when a running process last lost it
@@ -38,7 +38,7 @@ type erasure struct {
 }
 
 func newObservations() observations {
-	return observations{writes: map[string]*operation{}, lastWrite: map[int]*operation{}, promoted: make(chan *process, 100),
+	return observations{writes: map[string]*operation{}, lastWrite: map[int]*operation{}, elected: make(chan *process, 1000),
 		destroyed: map[string]time.Time{}, overwritten: map[string]erasure{}, excused: map[string]bool{}}
 }
 
@@ -70,9 +70,11 @@ func (w *world) logged(p *process, line string) {
 		case p.node.promoted <- struct{}{}:
 		default:
 		}
-		select {
-		case w.promoted <- p:
-		default:
+	case strings.Contains(line, "The group has a new primary"): // the elected server itself may learn of it much later
+		for _, n := range w.members {
+			if n.process != nil && !n.gone && strings.Contains(line, "primary="+n.process.address+" ") {
+				w.elected <- n.process
+			}
 		}
 	case strings.Contains(line, "This member is not ready"):
 		p.warned = true
@@ -176,7 +178,7 @@ func (w *world) destroy(p *process) {
 	}
 }
 
-// observe samples all stores, and checks every promotion.
+// observe samples all stores, and checks every election.
 func (w *world) observe() {
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
@@ -184,8 +186,8 @@ func (w *world) observe() {
 		select {
 		case <-w.done:
 			return
-		case p := <-w.promoted:
-			w.checkPromotion(p)
+		case p := <-w.elected:
+			w.checkElection(p)
 		case <-tick.C:
 			for _, n := range w.members {
 				if p := n.live(); p != nil && !n.arbiter {
@@ -196,9 +198,9 @@ func (w *world) observe() {
 	}
 }
 
-// checkPromotion is the first half of invariant 2: no server that the election could reach has all that the new primary
+// checkElection is the first half of invariant 2: no server that the election could reach has all that the new primary
 // has, and acknowledged writes of the last primary beyond that.
-func (w *world) checkPromotion(p *process) {
+func (w *world) checkElection(p *process) {
 	if p.node.live() != p {
 		return
 	}
