@@ -235,10 +235,18 @@ func (w *world) formCluster() {
 
 // settle waits until every node is ready and every shard has acknowledged a write, and lets the voters be rearranged.
 func (w *world) settle() {
-	w.await(4, 45*time.Second, w.unready)
+	unready := func() string {
+		for _, n := range w.members { // after a failed snapshot, writes are refused until one succeeds, as in Redis
+			if p := n.live(); p != nil && strings.HasSuffix(p.engine.NotReady(), "run BGSAVE") {
+				_, _ = w.command(n, "BGSAVE") // one may be in progress
+			}
+		}
+		return w.unready()
+	}
+	w.await(4, 45*time.Second, unready)
 	time.Sleep(600 * time.Millisecond)
 	since := time.Now()
-	w.await(4, 15*time.Second, func() string { return w.unready() + w.unwritable(since, nil) })
+	w.await(4, 15*time.Second, func() string { return unready() + w.unwritable(since, nil) })
 }
 
 // servers returns the running servers of a shard.
