@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/config"
+	"github.com/cachesrv/cachesrv/engine/group"
 )
 
 // run runs the schedule of the world's seed.
@@ -140,7 +141,7 @@ func (w *world) anyOperation(n *node) {
 func (w *world) loss() (planned bool) {
 	powerCut := !w.oneHost && w.rand.IntN(2) == 0
 	lost, limit := []*node{w.victim()}, 3*time.Second
-	if w.sync || w.oneHost {
+	if w.oneHost || w.sync && !w.wasSlow() {
 		limit = time.Second
 	}
 	var active []undo
@@ -207,6 +208,13 @@ func (w *world) loss() (planned bool) {
 		end()
 	}
 	return false
+}
+
+// wasSlow reports whether a fault has ended so recently that a replica may still honour a long lease from it.
+func (w *world) wasSlow() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.ContainsFunc(w.members, func(n *node) bool { return time.Since(n.disturbed) < group.Expiry(group.Lease) })
 }
 
 // measure records the time without a writable primary after a loss.

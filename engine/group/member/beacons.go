@@ -107,7 +107,7 @@ func (m *Member) beaconTo(id string) {
 			unleased := m.node.Until() <= b.Sent
 			m.mu.Unlock()
 			r, err := call(conn, &request{Beacon: &b, Unleased: unleased}, patience)
-			if slow = m.clock()-b.Sent > group.ShortLease/4; err != nil {
+			if slow = err == nil && m.clock()-b.Sent > group.ShortLease/4; err != nil {
 				_ = conn.Close()
 				conn = nil
 				m.unbind(id)

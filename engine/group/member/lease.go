@@ -113,7 +113,7 @@ func (m *Member) requestGrants() {
 			m.publish()
 			m.mu.Unlock()
 			pause = fastTick
-			m.rest(min(group.BeaconPeriod, r.Lease/4))
+			m.rest(max(min(group.BeaconPeriod, r.Lease/4), fastTick))
 		}
 	})
 }
