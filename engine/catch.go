@@ -1,4 +1,4 @@
-// Catch: turns a panic into an error, for work whose outcome somebody relies on.
+// Catch: turns a panic into an error, for work whose outcome a caller relies on.
 
 package engine
 

@@ -29,7 +29,7 @@ func subnetGroupNotFound(name string) error {
 
 const defaultSubnetGroup = "default"
 
-// findSubnetGroup gives a group by name. Unless a caller has created one called default, that one is built in and limits nobody. s.mu is held.
+// findSubnetGroup gives a group by name. Unless a caller has created one called default, that one is built in and restricts no cache. s.mu is held.
 func (s *Service) findSubnetGroup(name string) *subnetGroup {
 	if g := s.subnetGroups.rows[name]; g != nil || name != defaultSubnetGroup {
 		return g

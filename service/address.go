@@ -32,7 +32,7 @@ func newPool(text string) (pool, error) {
 
 var errNoAddress = errors.New("no address is free")
 
-// take gives n addresses at which nobody listens on the port. Those that other caches have released come last. s.mu is held.
+// take returns n addresses that have no listener on the port. Those that other caches have released come last. s.mu is held.
 func (s *Service) take(n, port int) (list []string, err error) {
 	used, reserved := s.addressesInUse(), map[string]bool{}
 	for _, r := range s.released.rows {

@@ -82,7 +82,7 @@ func (g *membership) Lease(until time.Time) {
 	g.waits.moved()
 }
 
-// change does what a change of roles takes, behind the one before. Nobody waits for it: a link may take a while to end.
+// change does what a change of roles takes, behind the one before. The caller does not wait for it: a link may take a while to end.
 func (g *membership) change(f func()) {
 	before, done := g.changed, make(chan struct{})
 	g.changed = done

@@ -79,7 +79,7 @@ func (m *Member) beaconTo(id string) {
 	slow := false          // the last round trip took too long for a short lease
 	term := uint64(0)
 	before := uint64(0) // how long that was at the last beacon
-	need := uint64(0)   // what it must have to be in step
+	need := uint64(0)   // the offset that it must have to be in sync
 	for {
 		m.mu.Lock()
 		b, leads := m.node.Beacon(m.clock())
