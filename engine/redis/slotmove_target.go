@@ -114,9 +114,20 @@ func (f *slotFetch) connect() error {
 // errNoRoom ends a move to a node that is full.
 var errNoRoom = errors.New("the target has no memory left (maxmemory) for the slots")
 
+var errTargetLeaving = errors.New("the target is shutting down or handing over its primary role")
+
+// leaving reports that this server's data may already be final: its last snapshot, or the replica that replaces it,
+// can lack what is applied from now on. The source would delete those keys after the migration.
+func (f *slotFetch) leaving() bool {
+	return f.j.m.e.stopping.begun() || f.j.m.e.replicas.hand.waits()
+}
+
 // apply does what is whole of what has come, n bytes of it just now.
 func (f *slotFetch) apply(n int) error {
 	e := f.j.m.e
+	if f.leaving() {
+		return errTargetLeaving
+	}
 	f.room.Enter()
 	err := f.room.MakeRoom(2 * n)
 	f.room.Leave()
@@ -133,6 +144,8 @@ func (f *slotFetch) apply(n int) error {
 		return fmt.Errorf("cannot apply a change on the target: %s", f.to.Failed.First)
 	case e.follower.following.Load():
 		return errors.New("the target has become a replica")
+	case f.leaving():
+		return errTargetLeaving
 	case f.question == "":
 		return nil
 	}

@@ -604,6 +604,34 @@ func TestMoveToFewerDatabases(t *testing.T) {
 	less.until("nothing is left there", func() bool { return p.held(1) == 0 })
 }
 
+// A target that begins to stop or to hand over at any step before it has everything fails the migration.
+func TestMigrationToLeavingTarget(t *testing.T) {
+	for name, leave := range map[string]func(e *Engine) bool{
+		"shutdown": func(e *Engine) bool { return e.prepareStop(stopWish{nosave: true}) == nil },
+		"handover": func(e *Engine) bool { return e.replicas.hand.begin() },
+	} {
+		for _, state := range []string{moveWaits, moveStreams, movePaused} {
+			t.Run(name+" while "+state, func(t *testing.T) {
+				p := newPair(t)
+				c := p.sides[0].client()
+				c.want("+OK\r\n", "set", "{a}key", "value")
+				p.sides[0].e.moves.reached = func(j *slotJob) {
+					j.m.mu.Lock()
+					now := j.state == state
+					j.m.mu.Unlock()
+					if now && !leave(p.sides[1].e) {
+						t.Error("the target did not begin to leave")
+					}
+				}
+				if handed, why := p.outcome(t, p.move(0)); handed || why != errTargetLeaving.Error() {
+					t.Fatalf("handed over %v, %q", handed, why)
+				}
+				c.want(bulk("value"), "get", "{a}key")
+			})
+		}
+	}
+}
+
 // TestSlotFilterSelects: a target hears of another database with the first change that needs it, also from within a transaction.
 func TestSlotFilterSelects(t *testing.T) {
 	stream := func(lines ...string) (out string) {
