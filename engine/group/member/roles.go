@@ -2,7 +2,11 @@
 
 package member
 
-import "github.com/cachesrv/cachesrv/engine/group"
+import (
+	"fmt"
+
+	"github.com/cachesrv/cachesrv/engine/group"
+)
 
 // roles has the server do what the group has decided, one thing after the other.
 func (m *Member) roles() {
@@ -30,7 +34,7 @@ func (m *Member) roles() {
 			next := role
 			p := s.Find(s.Primary)
 			if leads {
-				next = "primary"
+				next = fmt.Sprint("primary in term ", s.Term) // it may have been replaced and re-elected in between
 			} else if p != nil && p.ID != m.id {
 				next = p.Address()
 			}
