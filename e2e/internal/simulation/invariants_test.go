@@ -170,6 +170,7 @@ func (w *world) sample(p *process) []string {
 
 // destroy records that a process is about to exit without saving its data.
 func (w *world) destroy(p *process) {
+	w.sampleAll() // what others have deleted by now, such as a migrated slot, is not a surviving copy
 	data := w.sample(p)
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -189,11 +190,15 @@ func (w *world) observe() {
 		case p := <-w.elected:
 			w.checkElection(p)
 		case <-tick.C:
-			for _, n := range w.members {
-				if p := n.live(); p != nil && !n.arbiter {
-					w.sample(p)
-				}
-			}
+			w.sampleAll()
+		}
+	}
+}
+
+func (w *world) sampleAll() {
+	for _, n := range w.members {
+		if p := n.live(); p != nil && !n.arbiter {
+			w.sample(p)
 		}
 	}
 }
