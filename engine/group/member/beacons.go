@@ -76,7 +76,7 @@ func (m *Member) beaconTo(id string) {
 	t := time.NewTicker(pause)
 	defer t.Stop()
 	var followed time.Time // when it last had the stream
-	slow := false          // the last round trip took too long for a short lease
+	slow := 0              // consecutive round trips that took too long for a short lease; a single one may be a stall
 	term := uint64(0)
 	before := uint64(0) // how long that was at the last beacon
 	need := uint64(0)   // the offset that it must have to be in sync
@@ -103,11 +103,14 @@ func (m *Member) beaconTo(id string) {
 		if conn != nil {
 			place := m.o.Server.Place()
 			m.mu.Lock()
-			b.Sent, b.Short, m.sync = m.clock(), place.Sync && !slow, place.Sync
+			b.Sent, b.Short, m.sync = m.clock(), place.Sync && slow < 2, place.Sync
 			unleased := m.node.Until() <= b.Sent
 			m.mu.Unlock()
 			r, err := call(conn, &request{Beacon: &b, Unleased: unleased}, patience)
-			if slow = err == nil && m.clock()-b.Sent > group.ShortLease/4; err != nil {
+			if slow++; err != nil || m.clock()-b.Sent <= group.ShortLease/4 {
+				slow = 0
+			}
+			if err != nil {
 				_ = conn.Close()
 				conn = nil
 				m.unbind(id)
