@@ -35,7 +35,8 @@ type consensus struct {
 // raftTimeout is for how long members wait for a leader at least, and a leader for them.
 const raftTimeout = time.Second
 
-// commitTimeout is for how long raft waits for a next entry until it tells the others without one what is certain. They know sooner: see certain and pace. Tests change it.
+// commitTimeout is how long Raft waits for another entry before it sends followers the commit index without one. It is
+// long to keep idle groups cheap; apply and pace append a barrier instead. Tests change it.
 var commitTimeout = 2 * raftTimeout
 
 func openConsensus(m *Member, f *files) (*consensus, error) {
@@ -252,14 +253,11 @@ func (c *consensus) apply(entry []byte) error {
 	if _, err := c.m.Agreed().Change(entry); err != nil {
 		return err
 	}
-	term := c.raft.CurrentTerm()
 	f := c.raft.Apply(entry, 2*patience)
 	if err := c.await(f); err != nil {
 		return err
 	}
-	if c.raft.CurrentTerm() == term {
-		c.wire.isCertain(certain{f.Index(), term})
-	}
+	c.raft.Barrier(patience) // followers learn the commit index with the next entry, or else only after commitTimeout
 	err, _ := f.Response().(error)
 	return err
 }

@@ -24,8 +24,6 @@ type wire struct {
 	mu    sync.Mutex // guards what follows
 	back  map[raft.ServerID]chan struct{}
 	acked map[raft.ServerID]time.Time // when the last request was sent that a member has acknowledged
-	has   map[raft.ServerID]copied    // what members have of this leader's log
-	sure  certain
 }
 
 func newWire(m *Member) *wire {
@@ -47,7 +45,7 @@ func newWire(m *Member) *wire {
 		at.ID = m.id
 		return addressOf(&at)
 	}
-	return &wire{transport: newTransport(dial, self, m.quit), m: m, back: map[raft.ServerID]chan struct{}{}, acked: map[raft.ServerID]time.Time{}, has: map[raft.ServerID]copied{}}
+	return &wire{transport: newTransport(dial, self, m.quit), m: m, back: map[raft.ServerID]chan struct{}{}, acked: map[raft.ServerID]time.Time{}}
 }
 
 // slow tells whether somebody was there who did not answer in time. On a busy machine that may be the member all the same: if its place were forgotten, both might look for each other for long.
@@ -74,9 +72,6 @@ func (w *wire) AppendEntries(id raft.ServerID, at raft.ServerAddress, q *raft.Ap
 		w.mu.Unlock()
 	}
 	sign := isSign(q)
-	if err == nil && r.Success && !sign {
-		w.copies(id, at, q)
-	}
 	switch {
 	case sign && err == nil:
 		w.mu.Lock()
