@@ -20,7 +20,7 @@ type NodeCheck struct {
 }
 
 // Miscounted is what is wrong with a node whose entries are good; Counted puts that right.
-const Miscounted = "stream node with a wrong entry count"
+const Miscounted = "a stream node that miscounts its entries"
 
 // CheckNode goes once through a node whose listpack is valid and says what is wrong, "" if nothing is. after is the last id before the node.
 func CheckNode(lp pack.Listpack, id, after ID) (n NodeCheck, wrong string) {
