@@ -16,6 +16,8 @@ vars:
   ARENA: ./core ./core/arena ./core/deque ./core/dict ./core/rank ./core/sorted ./core/stream ./core/table ./engine ./engine/changelog ./engine/insight ./engine/memcached ./engine/redis ./engine/redis/aof ./engine/redis/persistence ./engine/redis/value
   # golangci-lint looks at what has been written since.
   RELEASED: 948d8e5
+  # The release whose Go API must keep working.
+  API: 6d62e048
 
 tasks:
   default:
@@ -28,6 +30,7 @@ tasks:
     cmds:
       - task: lint
       - task: lint:new
+      - task: lint:api
       - task: build
         vars: {PGO: 'off'}
       # e2e/suite ends a single test that takes five minutes; a whole package may take as long as a busy machine needs.
@@ -187,13 +190,14 @@ tasks:
     env: {GOFLAGS: -pgo=off, CGO_ENABLED: 0}
     cmds:
       - |
-        if ! git cat-file -e {{.RELEASED}}^{commit} 2>/dev/null; then
-          echo "golangci-lint: commit {{.RELEASED}} is not here (a shallow clone, or no clone at all), so new code cannot be told from old: nothing is looked at"
-          exit 0
-        fi
         lint=/opt/golangci-lint/bin/golangci-lint
         [ -x "$lint" ] || lint="go run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.12.2"
-        $lint run --new-from-rev={{.RELEASED}} ./...
+        e2e/need-commit.sh {{.RELEASED}} $lint run --new-from-rev={{.RELEASED}} ./...
+
+  lint:api:
+    desc: Fail on incompatible changes to importable Go packages since the last release (apidiff)
+    env: {CGO_ENABLED: 0}
+    cmds: ['e2e/need-commit.sh {{.API}} go run -C e2e/typecheck . api ../.. {{.API}}']
 
   bench:hitratio:
     desc: Replay the recorded traces with room for 5 to 50 % of their keys, and check the adaptive policy's hit ratio (CACHESRV_TRACES sets their directory)
