@@ -161,7 +161,7 @@ func refusals() []refusal {
 		{"node id", stream(func(w *Writer) { w.Length(1); w.Text([]byte("short")); w.Text(packOf("a longer text")) }), "without an ID"},
 		{"node without entries", node("0", "0", "1", "f", "0"), "without an entry count"},
 		{"node of deleted entries", node("0", "1", "1", "f", "0", "3", "0", "0", "v", "4"), "without an entry count"},
-		{"node miscounts", node("2", "0", "1", "f", "0", "2", "0", "0", "v", "4"), "wrong entry count"},
+		{"node miscounts", node("2", "0", "1", "f", "0", "2", "0", "0", "v", "4"), "miscounts its entries"},
 		{"node without end of fields", node("1", "0", "1", "f", "7", "2", "0", "0", "v", "4"), "unterminated field list"},
 		{"node with endless fields", node("1", "0", "9223372036854775807", "f", "0"), "unterminated field list"},
 		{"node with negative fields", node("1", "0", "-1", "0", "2", "0", "0", "3"), "without an entry count"},

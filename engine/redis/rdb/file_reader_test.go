@@ -347,7 +347,7 @@ func TestFilesOfOthers(t *testing.T) {
 		{"a stream with another length", file(10, stream(7, last, good)), "a odd z", "odd: stream whose counters do not match its entries, which is repaired"},
 		{"a stream that never got so many", file(10, stream(2, StreamHead{Last: ID{1, 6}, Added: 1}, good)), "a odd z", "odd: stream whose counters do not match its entries, which is repaired"},
 		{"a stream that ends before its end", file(10, stream(2, StreamHead{Last: ID{1, 5}, Added: 2}, good)), "a odd z", "odd: stream whose counters do not match its entries, which is repaired"},
-		{"a node with another length", file(10, stream(2, last, packOf("200", "-1", "1", "f", "0", "2", "0", "0", "v", "4", "2", "0", "1", "v", "4"))), "a odd z", "odd: stream node with a wrong entry count, which is repaired"},
+		{"a node with another length", file(10, stream(2, last, packOf("200", "-1", "1", "f", "0", "2", "0", "0", "v", "4", "2", "0", "1", "v", "4"))), "a odd z", "odd: a stream node that miscounts its entries, which is repaired"},
 		{"a number of Redis Enterprise", file(12, around(func(w *FileWriter) { w.Out = append(w.Out, opEnterprise, 0x40, 0x43) })), "a z", ""},
 		{"what modules know of keys", file(13, around(func(w *FileWriter) {
 			w.Out = append(w.Out, opMeta, 1, 'k', 'm', 'e', 't', modNumber, 5, modText, 1, 'x', modEnd)
