@@ -23,6 +23,7 @@ func (s *Store) Beside(db int) (int, bool) {
 // Only inside Exclusive.
 func (t *Tx) TakeOver() (items int) {
 	t.mustBeAlone()
+	t.EndChanges()
 	s := t.s
 	for db := range s.databases {
 		t.announceAll(func(d int, _ uint64) bool { return d == db }, s.databases+db)
@@ -32,6 +33,9 @@ func (t *Tx) TakeOver() (items int) {
 	for db := range s.databases {
 		doomed = t.take(db, doomed)
 		s.renumber(db, s.dbs[s.databases+db].Swap(s.blank))
+		if s.uses(db) {
+			s.reportSwap(db, s.databases+db)
+		}
 	}
 	s.trimSpaces()
 	return s.doom(doomed, false)
@@ -40,6 +44,7 @@ func (t *Tx) TakeOver() (items int) {
 // DropBeside empties the databases beside. Only inside Exclusive.
 func (t *Tx) DropBeside() {
 	t.mustBeAlone()
+	t.EndChanges()
 	for db := t.s.databases; db < len(t.s.dbs); db++ {
 		t.s.doom(t.take(db, nil), false)
 	}

@@ -79,6 +79,7 @@ type Edit struct {
 // Edit begins a change of the structure that an item owns, found under the same lock.
 func (t *Tx) Edit(db int, k Key, it Item) Edit {
 	t.mustHold(k)
+	t.beforeChange(db, k, it, Edited)
 	ks := t.s.space(db, k)
 	ks.changing(ks.tab.Index(k.Hash))
 	return Edit{Root: it.Value(), ks: ks, before: it.Owned()}
@@ -107,6 +108,7 @@ func (t *Tx) become(db int, k Key, value []byte, enc Enc, owns bool) error {
 	if !it.Ok() {
 		return ErrNotFound
 	}
+	t.beforeChange(db, k, it, Edited)
 	v := it.value()
 	v.Bytes, v.Enc, v.Owns = value, enc, owns
 	return t.replace(db, &p, it, k, &v, shapeOf(len(k.Name), &v, len(value)))

@@ -25,6 +25,11 @@
 // make of their clocks, and of the change log. A transaction may run CONFIG SET, CLIENT or ACL with shards locked. So what those take (the settings,
 // the making of an eviction policy, the pause) lies below the shards too, and nobody holds it while waiting for a shard.
 //
+// # Observers
+//
+// An Observer is notified before and after every change of a key (observer.go). A method that modifies an item must
+// call Tx.beforeChange first.
+//
 // # Memory
 //
 // A key of 16 bytes with a value of 32 takes a block of 56 bytes and about 13.7 bytes of table: 70 bytes, 22 of them overhead. A big collection is a

@@ -6,6 +6,7 @@ package core
 // before Flush returns if sync, else by a background goroutine; it does not count as used from here on.
 func (t *Tx) Flush(db int, sync bool) (items int) {
 	t.mustBeAlone()
+	t.EndChanges()
 	t.s.taps.flushes.Add(1)
 	t.announceAll(func(d int, _ uint64) bool { return db < 0 || d == db })
 	t.forgetTracked()
@@ -31,6 +32,7 @@ func (t *Tx) take(db int, list []*keyspace) []*keyspace {
 		}
 	}
 	t.s.vacate(db)
+	t.s.reportFlush(db, nil)
 	return list
 }
 
@@ -81,12 +83,14 @@ func (s *Store) doom(spaces []*keyspace, sync bool) (items int) {
 // Swap exchanges two databases. Only inside Exclusive.
 func (t *Tx) Swap(a, b int) {
 	t.mustBeAlone()
+	t.EndChanges()
 	t.settleWatched(a, b)
 	t.announceAll(func(d int, _ uint64) bool { return d == a }, b)
 	t.announceAll(func(d int, _ uint64) bool { return d == b }, a)
 	x, y := t.s.dbs[a].Load(), t.s.dbs[b].Load()
 	t.s.renumber(a, y)
 	t.s.renumber(b, x)
+	t.s.reportSwap(a, b)
 }
 
 func (t *Tx) mustBeAlone() {

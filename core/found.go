@@ -8,6 +8,7 @@ import "github.com/cachesrv/cachesrv/core/table"
 // length stays: where Resize looks the key up again, this costs next to nothing.
 func (t *Tx) Patch(db int, k Key, it Item) []byte {
 	t.mustHold(k)
+	t.beforeChange(db, k, it, Edited)
 	ks := t.s.space(db, k)
 	ks.changing(ks.tab.Index(k.Hash))
 	return it.Value()
@@ -20,6 +21,7 @@ func (t *Tx) SetExpireFound(db int, k Key, it Item, at int64) bool {
 		return t.SetExpire(db, k, at)
 	}
 	t.mustHold(k)
+	t.beforeChange(db, k, it, MetadataChanged)
 	ks := t.s.space(db, k)
 	t.moveExpire(ks, ks.tab.Index(k.Hash), k, it, at)
 	return true
@@ -28,6 +30,7 @@ func (t *Tx) SetExpireFound(db int, k Key, it Item, at int64) bool {
 // DeleteFound removes an item that was found. Its slot is found by where the item is: no name is compared again.
 func (t *Tx) DeleteFound(db int, k Key, it Item) {
 	ks, p := t.slotOf(db, k, it)
+	t.beforeChange(db, k, it, Replaced)
 	t.deleted(k.Hash)
 	t.s.remove(ks, &p, it)
 }

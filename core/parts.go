@@ -20,6 +20,7 @@ func (t *Tx) PlanParts(db int, k Key) {
 	if !it.Ok() {
 		return
 	}
+	t.beforeChange(db, k, it, MetadataChanged)
 	at := t.s.parts.NextDue(it)
 	ks.leaves(it)
 	it.b[1] &^= hasParts
@@ -60,8 +61,9 @@ func (s *Store) fireOwed(sh *shard, of *timers, db int, now int64, budget *int) 
 	removed = s.fireItems(ks, db, hash, now, budget)
 	if it := s.timedDue(ks, hash, now); it.Ok() {
 		*budget -= partsCost
-		t := &Tx{s: s, in: true, one: sh, now: now, due: now}
+		t := &Tx{s: s, in: true, one: sh, now: now, due: now, Cause: CauseExpiry}
 		s.parts.Expire(t, db, s.Key(append([]byte(nil), it.Name()...)), it)
+		t.EndChanges()
 		return removed
 	}
 	if of.owed = of.owed[:last]; last == 0 {

@@ -79,6 +79,9 @@ func (t *Tx) isDue(p *table.Probe, it Item) bool {
 }
 
 func (t *Tx) removeDue(ks *keyspace, db int, p *table.Probe, it Item) {
+	if len(t.changes.open) > 0 { // this Tx may have given it a TTL in the past
+		t.closeChangeOf(db, t.s.Key(it.Name()))
+	}
 	t.s.gone(ks, db, p, it, Expired)
 	t.s.counts.expired.Add(1)
 }

@@ -175,6 +175,9 @@ func (s *Store) gone(ks *keyspace, db int, p *table.Probe, it Item, why RemoveRe
 	if s.journal != nil {
 		s.removed(db, it.Name(), why)
 	}
+	if s.observerList != nil {
+		s.reportRemoval(db, it, why)
+	}
 	if s.listener != nil {
 		s.listener.Removed(db, it, why)
 	}

@@ -90,6 +90,7 @@ func (s *Store) somePlace(db int) int {
 // observe the keys is told: the caller records it.
 func (t *Tx) DropSlots(slots *Slots, sync bool) (items int) {
 	t.mustBeAlone()
+	t.EndChanges()
 	t.announceAll(func(_ int, hash uint64) bool { return slots.Has(int(hash >> slotShift)) })
 	t.forgetTrackedIn(slots)
 	var doomed []*keyspace
@@ -102,6 +103,7 @@ func (t *Tx) DropSlots(slots *Slots, sync bool) (items int) {
 				doomed = detach(doomed, part, slot%t.s.perShard())
 			}
 		}
+		t.s.reportFlush(db, slots)
 	}
 	return t.s.doom(doomed, sync)
 }

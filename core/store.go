@@ -32,6 +32,8 @@ type Store struct {
 	databases int // that can be seen
 	catalog
 
+	observerList *observerList // nil without observers; as journal
+
 	journal  Journal     // read under the gate, changed exclusively
 	observed atomic.Bool // some shard has observers
 	onLost   func(*Wait) // set before use

@@ -22,6 +22,9 @@ type Tx struct {
 	// Prompt tells that what comes next had arrived at the last Tick, so that TryEnter need not read the clock again. The caller sets it.
 	Prompt bool
 
+	// Cause is reported to observers with the changes of this Tx. The caller sets it.
+	Cause Cause
+
 	s     *Store
 	in    bool          // between Enter and Leave
 	token *xsync.RToken // of the shared side; may be nil while in
@@ -47,6 +50,8 @@ type Tx struct {
 	group    group
 	replays  bool  // Replay
 	logged   int64 // RecordedAt
+
+	changes openChanges // for observers
 }
 
 // NewTx makes a worker's handle.
@@ -99,6 +104,7 @@ func (t *Tx) Exclusive(f func()) {
 		t.s.waiters.end()
 		t.Enter()
 	}()
+	defer t.EndChanges()
 	t.Tick()
 	f()
 }
@@ -248,6 +254,10 @@ func (t *Tx) Also(keys []Key) bool {
 
 // Unlock releases what Lock1, Lock, Also or LockAll took.
 func (t *Tx) Unlock() {
+	if len(t.changes.open) > 0 {
+		t.unlockChanged()
+		return
+	}
 	if t.long {
 		t.endLong()
 		t.long = false

@@ -30,6 +30,7 @@ func (t *Tx) place(db int, k Key, v *Value, replace bool) error {
 	if it.Ok() && !replace {
 		return ErrExists
 	}
+	t.beforeChange(db, k, it, Replaced)
 	if it.Ok() {
 		return t.replace(db, &p, it, k, v, sh)
 	}
@@ -163,6 +164,7 @@ func (t *Tx) Resize(db int, k Key, n int, enc Enc) ([]byte, error) {
 	if !it.Ok() {
 		return nil, ErrNotFound
 	}
+	t.beforeChange(db, k, it, Edited)
 	v := it.value()
 	v.Enc = enc
 	if len(v.Bytes) > n {
@@ -177,6 +179,7 @@ func (t *Tx) SetExpire(db int, k Key, at int64) bool {
 	if !it.Ok() {
 		return false
 	}
+	t.beforeChange(db, k, it, MetadataChanged)
 	old := it.ExpireAt()
 	if old != 0 && at != 0 {
 		t.moveExpire(ks, p.Index(), k, it, at)
@@ -201,6 +204,7 @@ func (t *Tx) SetCAS(db int, k Key, cas uint64) bool {
 	if !it.Ok() {
 		return false
 	}
+	t.beforeChange(db, k, it, MetadataChanged)
 	old := it.CAS()
 	if old != 0 && cas != 0 {
 		ks.changing(p.Index())
@@ -228,6 +232,7 @@ func (t *Tx) Delete(db int, k Key) bool {
 	if !it.Ok() {
 		return false
 	}
+	t.beforeChange(db, k, it, Replaced)
 	t.deleted(k.Hash)
 	t.s.remove(ks, &p, it)
 	return true
@@ -247,6 +252,7 @@ func (t *Tx) Move(db int, k Key, toDB int, to Key) (bool, error) {
 		return true, err
 	}
 	ks, p, it := t.find(db, k)
+	t.beforeMove(db, k, it, toDB, to)
 	if it.Owns() {
 		ks.changing(p.Index())
 		ks.leaves(it)

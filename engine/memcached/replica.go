@@ -331,6 +331,10 @@ const readAtOnce = 64 << 10
 
 // apply does what comes until there is no more. count: it is the stream of changes, whose bytes count.
 func (r *replica) apply(in io.Reader, count bool) error {
+	r.x.tx.Cause = core.CauseLoad
+	if count {
+		r.x.tx.Cause = core.CauseReplication
+	}
 	buf := make([]byte, 0, readAtOnce)
 	for {
 		switch n := len(buf); {

@@ -105,6 +105,9 @@ func cmdRESTORE(c *client) error {
 	if err := o.parse(c.args[4:]); err != nil {
 		return err
 	}
+	if c.cmd.flags&asking != 0 {
+		defer c.asMigration()()
+	}
 	k := c.keys[0]
 	old := c.tx.Find(c.db, k).Ok()
 	if old && !o.replace {

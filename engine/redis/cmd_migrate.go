@@ -211,6 +211,7 @@ func refusesFormat(refusal string) bool {
 
 // dropMigrated deletes the keys that the other server has taken.
 func (c *client) dropMigrated(there []int, taken []bool, first int) {
+	defer c.asMigration()()
 	words := [][]byte{[]byte("DEL")}
 	for n, i := range there {
 		if n < len(taken) && taken[n] && c.tx.Delete(c.db, c.keys[i]) {

@@ -391,6 +391,7 @@ func (c *client) perform(cmd *command) error {
 	c.dirty = 0
 	c.tx.NoTouch = c.noTouch && cmd.flags&touches == 0
 	err := cmd.run(c)
+	c.tx.EndChanges()
 	if c.pending.active { // it has failed, or changed nothing
 		c.pending = pendingEvent{}
 	}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"io"
 
+	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/changelog"
 	"github.com/cachesrv/cachesrv/engine/redis/aof"
 	"github.com/cachesrv/cachesrv/engine/redis/persistence"
@@ -61,7 +62,7 @@ func (k kept) Unfollow()                  { k.changelog.unfollow() }
 // Applier runs the records of an append-only file.
 func (k kept) Applier() persistence.Applier {
 	a := k.NewApplier(0)
-	a.late = true
+	a.late, a.c.tx.Cause = true, core.CauseLoad
 	return a
 }
 

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/changelog"
 	"github.com/cachesrv/cachesrv/engine/psync"
@@ -19,6 +20,7 @@ const readAtOnce = 64 << 10
 func (l *link) stream(conn *psync.Conn) error {
 	pos, db := l.e.changelog.Position()
 	s := streamer{l: l, to: l.e.NewApplier(int64(pos)), pos: pos, buf: make([]byte, 0, readAtOnce)}
+	s.to.c.tx.Cause = core.CauseReplication
 	if db >= 0 {
 		s.to.Select(db)
 	}

@@ -194,6 +194,7 @@ func (l *loader) work() {
 	var d rdb.Decoder
 	var b keyBatch
 	c := l.e.hand()
+	c.tx.Cause = core.CauseLoad
 	if l.Expired {
 		c.tx.Replay(true)
 	}
