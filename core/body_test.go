@@ -278,3 +278,20 @@ func TestSnapshotSeesBodiesAsTheyWere(t *testing.T) {
 	x.settle()
 	audit(t, x.s)
 }
+
+// A large set's item is smaller than the strings around it; it must be ranked by the blocks that it owns.
+func TestDensityCountsWholeCollections(t *testing.T) {
+	x := newSets(t, Options{Shards: 1, MaxMemory: 64 << 20, Policy: "allkeys-density", Samples: 1000})
+	x.change(0, "set", 0, 2000, true)
+	for i := range 20 {
+		put(t, x.tx, fmt.Sprint("string", i), string(make([]byte, 300)), 0)
+	}
+	if err := x.tx.evictOne(); err != nil {
+		t.Fatal(err)
+	}
+	x.under(func(keys []Key) {
+		if x.tx.Find(0, keys[0]).Ok() {
+			t.Error("a string was evicted instead of the set")
+		}
+	}, "set")
+}

@@ -14,6 +14,12 @@ func Since(p Policy, access uint32) int64 {
 // Follow has a new policy go on where the one before it was. It tells whether the words that the other gave the items mean the same to both; if not, each has to
 // be replaced by what Carry makes of it. Nobody else may use the new one yet.
 func Follow(p, before Policy) (same bool) {
+	if d, ok := p.(density); ok {
+		p = d.adaptive
+	}
+	if d, ok := before.(density); ok {
+		before = d.adaptive
+	}
 	switch p := p.(type) {
 	case *adaptive:
 		if b, ok := before.(*adaptive); ok {

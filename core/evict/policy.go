@@ -108,6 +108,8 @@ var rows = []row{
 	{"memcached-lru", newSegmented},
 	{"volatile-lrm", newLRM},
 	{"allkeys-lrm", newLRM},
+	{"allkeys-density", newDensity},
+	{"volatile-density", newDensity},
 }
 
 // OfRedis is how many of Names are Redis's own: the first.

@@ -53,9 +53,9 @@ type model struct {
 
 // rivals are the policies that the one in force is compared with: no others that may evict what it may not.
 func rivals(policy string) []string {
-	kin := []string{"allkeys-lru", "allkeys-lfu", "allkeys-adaptive"}
+	kin := []string{"allkeys-lru", "allkeys-lfu", "allkeys-adaptive", "allkeys-density"}
 	if p, err := evict.New(policy, evict.Options{NowMs: func() int64 { return 0 }}); err == nil && p.Volatile() {
-		kin = []string{"volatile-lru", "volatile-lfu", "volatile-adaptive"}
+		kin = []string{"volatile-lru", "volatile-lfu", "volatile-adaptive", "volatile-density"}
 	}
 	if policy == "noeviction" {
 		return kin

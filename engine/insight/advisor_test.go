@@ -52,7 +52,7 @@ func TestAdviceComesTrue(t *testing.T) {
 			}
 		}
 	})
-	if a.bits == 0 || len(a.models) != 9 {
+	if a.bits == 0 || len(a.models) != 12 {
 		t.Fatalf("one key in %d, %d models", 1<<a.bits, len(a.models))
 	}
 	for _, m := range a.shown() {
@@ -81,7 +81,7 @@ func TestAdviceBeginsAnew(t *testing.T) {
 		r.get(0, fmt.Sprint(i))
 	}
 	r.in.collect(r.in.collected.Add(time.Second))
-	if lines := r.in.Advise(); len(lines) != 11 || !strings.HasPrefix(lines[10].Figures, "half the memory: ") {
+	if lines := r.in.Advise(); len(lines) != 14 || !strings.HasPrefix(lines[13].Figures, "half the memory: ") {
 		t.Errorf("%d lines: %v", len(lines), lines)
 	}
 	began := r.in.advisor.since
