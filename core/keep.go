@@ -32,7 +32,7 @@ const (
 
 	// keptFormat is the version of everything in both files that layout figures do not show: items, tables, wheels, the structures of
 	// big values, the words of the ledger. Whoever changes one of them raises it. What is of an older one down to oldestKept can still be read.
-	keptFormat = 4
+	keptFormat = 5
 	oldestKept = 2 // its tables have fewer lengths
 
 	markLen   = 16 // drawn at every end, in page 0 and in the ledger: they belong together

@@ -5,6 +5,7 @@
 //
 // The nouns, one or two files each: an Elem is one element, text or number. A Listpack is a sequence of elements, an Intset a
 // sorted set of integers; both are read, edited and checked. Ziplist and Zipmap are what older files hold: checked and read only.
+// The one exception to Redis's layout is the compact form of a Listpack, which is converted before it leaves the store.
 // Beside them stand LZF, in which files and cold list nodes are squeezed, and the CRC-64 that ends a payload.
 //
 // Trust: only the Valid methods may see bytes from outside. They read nothing beyond the slice, take time linear in it and never panic.

@@ -35,7 +35,7 @@ func NewListpack(block []byte) Listpack {
 
 // OpenListpack is the listpack at the start of a longer block, whose capacity it keeps.
 func OpenListpack(block []byte) Listpack {
-	return Listpack(block[:binary.LittleEndian.Uint32(block)])
+	return Listpack(block[:binary.LittleEndian.Uint32(block)&^(compactBit<<24)])
 }
 
 // First is the position of the first element, End if there is none.
@@ -50,7 +50,7 @@ func (lp Listpack) Last() int { return lp.Prev(lp.End()) }
 // Next is the position behind the element at p: the next one or End.
 func (lp Listpack) Next(p int) int {
 	if n := steps[lp[p]]; n != 0 {
-		return p + int(n)
+		return p - lp.omitted() + int(n)
 	}
 	return p + lp.longStep(p)
 }
@@ -59,6 +59,9 @@ func (lp Listpack) Next(p int) int {
 func (lp Listpack) Prev(p int) int {
 	if p <= headerSize {
 		return NotFound
+	}
+	if lp.Compact() {
+		return lp.prevCompact(p)
 	}
 	return p - backLenAt(lp, p-1)
 }
@@ -87,6 +90,9 @@ func (lp Listpack) longStep(p int) int {
 		n = 5 + int(binary.LittleEndian.Uint32(lp[p+1:]))
 	} else {
 		n = 2 + int(c&0x0F)<<8 + int(lp[p+1])
+	}
+	if lp.Compact() {
+		return n
 	}
 	return n + backLen(n)
 }
@@ -156,9 +162,16 @@ func (lp Listpack) Skip(p, n int) int {
 }
 
 // Seek is the position of the element with this index, negative ones counted from the end (-1 is the last). It walks from
-// the nearer end.
+// the nearer end, or in a compact listpack from the start.
 func (lp Listpack) Seek(index int) int {
-	if n := lp.count(); n != unknownCount {
+	if lp.Compact() {
+		if index < 0 {
+			index += lp.Len()
+		}
+		if index < 0 {
+			return NotFound
+		}
+	} else if n := lp.count(); n != unknownCount {
 		switch {
 		case index >= n || index < -n:
 			return NotFound
@@ -199,13 +212,14 @@ func (lp Listpack) Find(p int, text []byte, skip int) int {
 	if len(text) > 0 {
 		last = text[len(text)-1]
 	}
+	bias := encStr6 - 2 + lp.omitted()
 	for end := lp.End(); p < end; {
 		switch c := lp[p]; {
 		case c < encInt13 && c >= encStr6:
 			if c == short && lp[p+len(text)] == last && string(lp[p+1:p+1+len(text)]) == string(text) {
 				return p
 			}
-			p += int(c) - (encStr6 - 2) // as steps has it, without the load
+			p += int(c) - bias // as steps has it, without the load
 		case c >= encStr12 && c <= encStr32:
 			if string(lp.Get(p).Text) == string(text) {
 				return p

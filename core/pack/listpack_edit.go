@@ -6,12 +6,16 @@ package pack
 func (lp Listpack) Fits(n int) bool { return len(lp)+n <= MaxListpack }
 
 // Splice replaces what stands in [at, end) by elems, both positions of elements or End. The capacity must be at least
-// len(lp) - (end-at) + Size(elems...). It costs the move of what follows; if the length stays the same, nothing is moved.
+// len(lp) - (end-at) + lp.Size(elems...). It costs the move of what follows; if the length stays the same, nothing is moved.
 func (lp Listpack) Splice(at, end int, elems ...Elem) Listpack {
-	n := Size(elems...)
+	n := lp.Size(elems...)
 	count := lp.countWithout(at, end)
 	lp = lp.open(at, end, n)
-	put(lp[at:], elems)
+	if lp.Compact() {
+		putCompact(lp[at:], elems)
+	} else {
+		put(lp[at:], elems)
+	}
 	lp.addCount(count, len(elems))
 	return lp
 }
@@ -76,7 +80,9 @@ func (lp Listpack) open(at, end, n int) Listpack {
 	out := lp[:size]
 	if size != len(lp) {
 		copy(out[at+n:], lp[end:])
+		form := lp[compactByte] & compactBit
 		out.setTotal()
+		out[compactByte] |= form
 	}
 	return out
 }

@@ -67,7 +67,11 @@ func (c *client) packedValue(d *rdb.Decoder) (v core.Value, ok bool) {
 	}
 	t := typeOf(d.Type())
 	enc, ok := types[t].packed(c.e.limits, d, len(b))
-	return core.Value{Type: t, Enc: enc, Bytes: b}, ok
+	v = core.Value{Type: t, Enc: enc, Bytes: b}
+	if ok && value.Compactable(&v) {
+		v.Bytes = d.Compacted()
+	}
+	return v, ok
 }
 
 // mixElem mixes an element's text.

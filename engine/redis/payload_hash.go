@@ -16,7 +16,7 @@ func (c *client) writeHash(w *rdb.Writer, it core.Item) {
 	switch lp := h.Packed(); {
 	case lp != nil:
 		w.Kind(rdb.KindHashListpack)
-		w.Text(lp)
+		w.Listpack(lp)
 	case first != 0 && w.Valkey:
 		w.HashValkey(h.Live())
 		writeTimed(&h, w.FieldValkey)

@@ -16,7 +16,7 @@ import (
 func (c *client) writeSortedSet(w *rdb.Writer, it core.Item) {
 	if !it.Owns() {
 		w.Kind(rdb.KindZsetListpack)
-		w.Text(pack.OpenListpack(it.Value()))
+		w.Listpack(pack.OpenListpack(it.Value()))
 		return
 	}
 	z := value.OpenSortedSet(c.placed(it))

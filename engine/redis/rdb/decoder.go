@@ -95,6 +95,13 @@ func (d *Decoder) Text() Text {
 // expiry behind every value where HasTTL says so, or an intset; of a list that is its only node. false: walk over the elements. They alias the payload or scratch.
 func (d *Decoder) Packed() ([]byte, bool) { return d.one, d.same }
 
+// Compacted returns the listpack that Packed returns, in the compact form. It aliases scratch space and is valid
+// until the Decoder is used again.
+func (d *Decoder) Compacted() []byte {
+	d.first = pack.Listpack(d.one).AppendCompact(d.first[:0])
+	return d.first
+}
+
 // pack takes the text that is a whole pack and checks its frame and contents.
 func (d *Decoder) pack(r *reader) []byte {
 	b := r.text().view(&d.blob)

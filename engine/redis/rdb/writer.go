@@ -24,6 +24,7 @@ type Writer struct {
 
 	squeeze *pack.Squeezer
 	small   []byte // a text compressed
+	packed  []byte // a compact listpack in the standard form
 }
 
 // squeezeFrom is the length from which a text is tried to compress, and squeezeGain by how many bytes it must get shorter. squeezeTo is the
@@ -56,6 +57,19 @@ func appendLength(b []byte, n uint64) []byte {
 		return binary.BigEndian.AppendUint32(append(b, len32), uint32(n))
 	}
 	return binary.BigEndian.AppendUint64(append(b, len64), n)
+}
+
+// Listpack writes a listpack of either form as a string in the standard form.
+func (w *Writer) Listpack(lp pack.Listpack) {
+	if !lp.Compact() {
+		w.Text(lp)
+		return
+	}
+	b := lp.AppendStandard(w.packed[:0])
+	if cap(b) <= keepScratch {
+		w.packed = b
+	}
+	w.Text(b)
 }
 
 // Text writes a string: a small number, LZF or as it is, whichever is shortest and allowed.

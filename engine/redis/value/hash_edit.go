@@ -76,7 +76,7 @@ func (h *Hash) close() {
 // create makes a packed hash with room for n bytes.
 func (h *Hash) create(n int) error {
 	var b [pack.EmptyListpack]byte
-	if err := h.put(core.Value{Bytes: pack.NewListpack(b[:]), Type: core.Hash, Enc: hashPacked}); err != nil {
+	if err := h.put(core.Value{Bytes: pack.NewCompact(b[:]), Type: core.Hash, Enc: hashPacked}); err != nil {
 		return err
 	}
 	h.load()
@@ -96,7 +96,7 @@ func (h *Hash) setOne(field, value []byte, keep bool) (created int, err error) {
 	case p != pack.NotFound:
 		return h.change(p, f, v, keep)
 	case h.lp == nil:
-		if err := h.create(pack.Size(f, v)); err != nil {
+		if err := h.create(pack.CompactSize(f, v)); err != nil {
 			return 0, err
 		}
 		h.lp = h.lp.Append(f, v)
@@ -132,7 +132,7 @@ func (h *Hash) change(p int, f, v pack.Elem, keep bool) (created int, err error)
 
 // splice replaces a part of the listpack; elems do not alias it.
 func (h *Hash) splice(at, end int, elems ...pack.Elem) error {
-	more := pack.Size(elems...) - (end - at)
+	more := h.lp.Size(elems...) - (end - at)
 	if err := h.open(max(more, 0)); err != nil {
 		return err
 	}

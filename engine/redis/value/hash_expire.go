@@ -41,13 +41,17 @@ func (h *Hash) expireBig(field []byte, at int64) error {
 	return nil
 }
 
-// widen gives every field of a packed hash a place for an expiry.
+// widen gives every field of a packed hash a place for an expiry. The result has the standard form, as in RDB files.
 func (h *Hash) widen() error {
 	none := pack.Number(0)
-	b := pack.NewBuilder(make([]byte, 0, len(h.lp)+h.Len()*pack.Size(none)))
-	for p := h.lp.First(); p < h.lp.End(); {
-		next := h.lp.Skip(p, 2)
-		b.AddRun(h.lp.Run(p, next), 2)
+	lp := h.lp
+	if lp.Compact() {
+		lp = lp.AppendStandard(nil)
+	}
+	b := pack.NewBuilder(make([]byte, 0, len(lp)+h.Len()*pack.Size(none)))
+	for p := lp.First(); p < lp.End(); {
+		next := lp.Skip(p, 2)
+		b.AddRun(lp.Run(p, next), 2)
 		b.Add(none)
 		p = next
 	}

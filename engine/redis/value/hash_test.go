@@ -216,7 +216,7 @@ func (m *model) verify() {
 	if h.Big() {
 		return
 	}
-	if !pack.Listpack(h.lp).Valid(true) {
+	if !validPack(h.lp) {
 		m.t.Fatal("not a listpack")
 	}
 	last, n := int64(0), 0

@@ -73,7 +73,7 @@ func (i *HashIter) nextBig() (f Field, ok bool) {
 	}
 }
 
-// Packed is the listpack of a hash that has one and no expiries; nil otherwise. It is for those who go over it by themselves: HGETALL of 20
+// Packed is the listpack of a hash that has one and no expiries; nil otherwise. It may be compact. It is for those who go over it by themselves: HGETALL of 20
 // fields takes 630 ns with it, 830 ns with Iter (BenchmarkFeedHGETALL).
 func (h *Hash) Packed() pack.Listpack {
 	if h.enc != hashPacked {

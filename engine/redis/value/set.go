@@ -5,6 +5,7 @@ package value
 import (
 	"bytes"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 
 	"github.com/cachesrv/cachesrv/core"
@@ -167,9 +168,9 @@ func (s *Set) first(m []byte, n int64, isInt bool) (bool, error) {
 		is, _ := pack.NewIntset(b[:]).Add(n)
 		err = s.put(core.Value{Bytes: is, Type: core.Set, Enc: SetInts})
 	case s.fresh != SetBig && s.lim.packs(0, len(m), 0):
-		var b pack.Builder
-		b.Add(elem(m, n, isInt))
-		err = s.put(core.Value{Bytes: b.Done(), Type: core.Set, Enc: SetPacked})
+		var small [128]byte
+		lp := appendGrowing(pack.NewCompact(small[:]), elem(m, n, isInt))
+		err = s.put(core.Value{Bytes: lp, Type: core.Set, Enc: SetPacked})
 	default:
 		err = s.firstBig(m)
 	}
@@ -206,18 +207,27 @@ func (s *Set) addPacked(m []byte, n int64, isInt bool) error {
 	e := elem(m, n, isInt)
 	if s.it.Enc() == SetPacked {
 		old := len(s.packed())
-		b, err := s.room(old + pack.Size(e))
+		b, err := s.room(old + s.packed().Size(e))
 		if err == nil {
 			pack.Listpack(b[:old]).Append(e)
 		}
 		return err
 	}
-	var b pack.Builder
-	for i := range s.ints().Len() {
-		b.Add(pack.Number(s.ints().At(i)))
+	return s.repack(appendGrowing(packInts(s.ints()), e), SetPacked)
+}
+
+// packInts returns a compact listpack of the integers, on the Go heap.
+func packInts(ints pack.Intset) pack.Listpack {
+	lp := pack.NewCompact(make([]byte, pack.EmptyListpack))
+	for i := range ints.Len() {
+		lp = appendGrowing(lp, pack.Number(ints.At(i)))
 	}
-	b.Add(e)
-	return s.repack(b.Done(), SetPacked)
+	return lp
+}
+
+// appendGrowing appends to a listpack that is not in the arena.
+func appendGrowing(lp pack.Listpack, e pack.Elem) pack.Listpack {
+	return slices.Grow(lp, lp.Size(e)).Append(e)
 }
 
 // repack gives the set that is there other bytes.

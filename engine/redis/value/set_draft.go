@@ -29,7 +29,7 @@ func NewDraft(tx *core.Tx, lim *Limits, enc core.Enc) Draft {
 	if enc == SetInts {
 		d.ints = pack.NewIntset(make([]byte, pack.EmptyIntset))
 	} else {
-		d.lp = pack.NewListpack(make([]byte, pack.EmptyListpack))
+		d.lp = pack.NewCompact(make([]byte, pack.EmptyListpack))
 	}
 	return d
 }
@@ -109,15 +109,12 @@ func (d *Draft) carry(m pack.Elem) {
 }
 
 func (d *Draft) append(e pack.Elem) {
-	d.lp = pack.Listpack(slices.Grow(d.lp, pack.Size(e))).Append(e)
+	d.lp = appendGrowing(d.lp, e)
 }
 
 // pack turns integers into packed members.
 func (d *Draft) pack() {
-	d.enc, d.lp = SetPacked, pack.NewListpack(make([]byte, pack.EmptyListpack))
-	for at := range d.ints.Len() {
-		d.append(pack.Number(d.ints.At(at)))
-	}
+	d.enc, d.lp = SetPacked, packInts(d.ints)
 }
 
 // Grow makes it big.

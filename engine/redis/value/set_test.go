@@ -111,7 +111,7 @@ func (w *setTwin) verifyKind(s *Set) {
 			w.failf("not a valid intset: %x", v)
 		}
 	case SetPacked:
-		if !pack.Listpack(v).Valid(true) {
+		if !validPack(v) {
 			w.failf("not a valid listpack: %x", v)
 		}
 	case SetBig:

@@ -114,9 +114,13 @@ func (z *SortedSet) addPacked(member []byte, score float64) (float64, Outcome, e
 		return score, outcome, err
 	case !z.Ok():
 		return score, Added, z.first(name, s, n)
+	case z.packed().Compact() && z.Len() >= compactScores:
+		if err := z.expand(); err != nil {
+			return 0, Refused, err
+		}
 	}
 	old := len(z.packed())
-	b, err := z.room(old + n)
+	b, err := z.room(old + z.packed().Size(name, s))
 	if err != nil {
 		return 0, Refused, err
 	}
@@ -125,14 +129,14 @@ func (z *SortedSet) addPacked(member []byte, score float64) (float64, Outcome, e
 	return score, Added, nil
 }
 
-// first makes a packed set of one pair, which takes n bytes.
+// first makes a packed set of one pair, which takes at most n bytes.
 func (z *SortedSet) first(name, score pack.Elem, n int) error {
 	var small [128]byte
 	b := small[:]
 	if n += pack.EmptyListpack; n > len(b) {
 		b = make([]byte, n)
 	}
-	lp := pack.NewListpack(b).Append(name, score)
+	lp := pack.NewCompact(b).Append(name, score)
 	return z.put(core.Value{Bytes: lp, Type: core.SortedSet, Enc: packedScores})
 }
 
@@ -142,7 +146,7 @@ func (z *SortedSet) rescore(p, at int, member []byte, score float64) error {
 	s := scoreElem(score, buf[:0])
 	lp := z.packed()
 	old, end := len(lp), lp.Next(at)
-	n := old - (end - at) + pack.Size(s)
+	n := old - (end - at) + lp.Size(s)
 	b, err := z.room(max(old, n))
 	if err != nil {
 		return err

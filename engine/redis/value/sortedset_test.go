@@ -233,7 +233,7 @@ func (s *shelf) same(m scoreModel) {
 			s.t.Fatalf("rank %d is %s %v, want %v", i, e.Append(nil), w.Score(), x)
 		}
 	}
-	if !z.big() && z.Ok() && (len(z.it.Value()) != len(z.packed()) || !z.packed().Valid(true)) {
+	if !z.big() && z.Ok() && (len(z.it.Value()) != len(z.packed()) || !validPack(z.packed())) {
 		s.t.Fatalf("the listpack is no listpack: %q", z.it.Value())
 	}
 	seen := map[string]bool{}

@@ -24,7 +24,11 @@ func (p *Place) ReplaceSorted(set sorted.Set) (changed bool, err error) {
 	}
 	if lp, ok := p.pack(&set); ok {
 		drop(&set)
-		return true, p.put(core.Value{Bytes: lp, Type: core.SortedSet, Enc: packedScores})
+		v := core.Value{Bytes: lp, Type: core.SortedSet, Enc: packedScores}
+		if Compactable(&v) {
+			v.Bytes = lp.AppendCompact(nil)
+		}
+		return true, p.put(v)
 	}
 	z := SortedSet{Place: *p}
 	err = z.store(set)
