@@ -5,6 +5,7 @@ package bench
 import (
 	"context"
 	"fmt"
+	"strings"
 )
 
 // shapes are workloads that load and ask nothing.
@@ -15,6 +16,10 @@ var shapes = []workload{
 	{name: "set", about: "one set: members of 15 B", load: []string{loadSet}},
 	{name: "small-hashes", about: "hashes of 10 fields of 8 B with values of 12 B", per: 10,
 		load: []string{"HSET key:hash:{key}" + smallPairs(10)}},
+	{name: "small-sets", about: "sets of 10 members of 15 B", per: 10,
+		load: []string{"SADD key:set:{key}" + strings.Repeat(" member:{digits:8}", 10)}},
+	{name: "small-zsets", about: "sorted sets of 10 members of 15 B with integer scores", per: 10,
+		load: []string{"ZADD key:zset:{key}" + strings.Repeat(" {rand:100000-999999} member:{digits:8}", 10)}},
 	{name: "list", about: "one list: elements of 16 B", load: []string{loadList}},
 	{name: "stream", about: "one stream: entries of one field with a value of 9 B", load: []string{"XADD key:stream * user u{key}"}},
 }
