@@ -185,6 +185,32 @@ func TestPagesStayForThoseWhoComeAgain(t *testing.T) {
 	}
 }
 
+func TestDecayReleasesUnusedClasses(t *testing.T) {
+	a := newArena(t)
+	live := a.Alloc(16, Movable)
+	*a.Word(live) = 42
+	before := a.pages.mapped()
+	for range 2 { // the classes work again afterwards
+		var refs []Ref
+		for n := 64; n <= 4096; n += 64 {
+			a.Free(a.Alloc(n, Movable), n) // leaves the current span empty
+		}
+		for range 2 * perSpan(classOf(8192)) {
+			refs = append(refs, a.Alloc(8192, Movable))
+		}
+		for _, r := range refs { // leaves a listed span empty
+			a.Free(r, 8192)
+		}
+		a.Decay()
+		if classes := a.Classes(); len(classes) != 1 || classes[0].Used != 1 || *a.Word(live) != 42 {
+			t.Fatalf("classes with spans: %+v", classes)
+		}
+		if kept := a.pages.mapped() - before; kept > 64<<10 {
+			t.Fatalf("%d bytes of unused classes are still resident", kept)
+		}
+	}
+}
+
 func TestFullRangeFailsWithoutHarm(t *testing.T) {
 	a, err := New(64 << 20)
 	if err != nil {

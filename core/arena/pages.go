@@ -239,10 +239,15 @@ func (h *pageHeap) trim(id spanID, n uint32) {
 
 // giveBack makes a span's pages a free run, joined with its free neighbours, and returns them to the system when far
 // too many are resident without an owner.
-func (h *pageHeap) giveBack(id spanID) {
+func (h *pageHeap) giveBack(id spanID) { h.free(id, false) }
+
+// free is giveBack. With idle set, the pages are returned to the system at once, unless they join resident free pages,
+// which are left to Decay.
+func (h *pageHeap) free(id spanID, idle bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	sp := h.span(id)
+	pages := sp.pages
 	h.inUse -= int64(sp.pages)
 	h.active.Store(h.inUse)
 	h.dirty += int64(sp.pages)
@@ -259,7 +264,7 @@ func (h *pageHeap) giveBack(id spanID) {
 			h.dropSpan(after)
 		}
 	}
-	if h.dirty > max(hoardMin, h.inUse/hoardPart) {
+	if idle && sp.dirty == pages || h.dirty > max(hoardMin, h.inUse/hoardPart) {
 		h.discard(sp, sp.pages)
 	}
 	h.insert(id)
@@ -287,6 +292,7 @@ func (a *Arena) Tidy() { a.pages.tidyTo(0) }
 // Decay is for the background, once a second: it returns the free pages that nobody needed during its last calls. What comes and goes in
 // between keeps its pages, whose faults and returns would cost more than anything else that is done with them.
 func (a *Arena) Decay() {
+	a.releaseUnusedClasses()
 	if keep, look := a.pages.needed(); look {
 		a.pages.tidyTo(keep)
 	}

@@ -121,6 +121,24 @@ func (a *Arena) put(cs *classState, id spanID, sp *span, r Ref) {
 	a.pages.giveBack(id)
 }
 
+// releaseUnusedClasses frees the empty span of every class without live blocks. Growing tables and collections pass
+// through some 40 classes, whose spans would otherwise stay resident: 0.8 MB per stripe.
+func (a *Arena) releaseUnusedClasses() {
+	a.eachMovable(func(cs *classState, _, _ int) {
+		if cs.used > 0 || cs.empty == 0 {
+			return
+		}
+		id := cs.current
+		if cs.current = 0; id == 0 {
+			id = cs.partial
+			a.unlist(cs, id)
+		}
+		cs.empty--
+		cs.spans--
+		a.pages.free(id, true)
+	})
+}
+
 func (a *Arena) list(cs *classState, id spanID) {
 	sp := a.pages.span(id)
 	sp.prev, sp.next = 0, cs.partial
