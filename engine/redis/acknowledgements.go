@@ -71,7 +71,7 @@ func (e *Engine) acks(pos uint64, safe bool) (n acks) {
 
 // lastChange is the position of the last thing that the client has changed.
 func (c *client) lastChange() uint64 {
-	if c.tx.Recorded() {
+	if c.Tx.Recorded() {
 		c.holdReplies()
 	}
 	return c.logged

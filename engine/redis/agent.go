@@ -2,7 +2,10 @@
 
 package redis
 
-import "github.com/cachesrv/cachesrv/engine"
+import (
+	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+)
 
 // agent runs commands for a script, or what a blocked client waits for. Its replies go into a buffer of its own; the store's transaction, with
 // all that is locked, is that of the client whose thread it runs on. It is lent for one occasion.
@@ -27,10 +30,11 @@ func (a *agent) giveBack() {
 
 // begin prepares an idle agent to run on c's thread for whom.
 func (a *agent) begin(c, whom *client) {
-	a.worker.Tx, a.worker.Serial = c.tx, c.w.Serial
-	a.e, a.conn, a.w, a.tx, a.st = c.e, whom.conn, &a.worker, c.tx, c.st
-	a.db, a.v3, a.authed, a.noTouch, a.track = whom.db, whom.v3, whom.authed, whom.noTouch, whom.track
-	a.settled, a.entered, a.denyBlocking = true, true, true
+	a.worker.Tx, a.worker.Serial = c.Tx, c.W.Serial
+	a.init(c.e, whom.conn)
+	a.attach(&a.worker, c.st)
+	a.DB, a.V3, a.authed, a.noTouch, a.track = whom.DB, whom.V3, whom.authed, whom.noTouch, whom.track
+	a.settled, a.entered, a.DenyBlocking = true, true, true
 	a.public.user.Store(whom.public.user.Load())
 	if name := whom.public.name.Load(); name != nil { // for the slow log
 		a.public.name.Store(name)
@@ -50,9 +54,9 @@ func (a *agent) end() {
 const keepReply = 64 << 10
 
 // call runs one request under locks that are held, if the client may still do that. The next call overwrites the reply.
-func (a *agent) call(cmd *command, args [][]byte) (reply []byte, ran bool) {
+func (a *agent) call(cmd *command.Row, args [][]byte) (reply []byte, ran bool) {
 	a.worker.Out = a.worker.Out[:0]
-	a.args, a.cmd = args, cmd
+	a.Args, a.Cmd = args, cmd
 	if err := a.permit(cmd); err != nil {
 		a.reject(cmd, err)
 		return a.worker.Out, false
@@ -61,16 +65,16 @@ func (a *agent) call(cmd *command, args [][]byte) (reply []byte, ran bool) {
 	if err := a.act(cmd); err != nil {
 		a.worker.Out = a.worker.Out[:0]
 		a.fail(err)
-		a.st.row(cmd.id).failed.Add(1)
+		a.st.row(cmd.ID).failed.Add(1)
 	}
 	return a.worker.Out, true
 }
 
 // act is perform in the name of the client it acts for.
-func (a *agent) act(cmd *command) error {
-	by := a.tx.By
-	a.tx.By = a.conn.ID
+func (a *agent) act(cmd *command.Row) error {
+	by := a.Tx.By
+	a.Tx.By = a.conn.ID
 	err := a.perform(cmd)
-	a.tx.By = by
+	a.Tx.By = by
 	return err
 }

@@ -12,7 +12,7 @@ import (
 // lookAhead reads the first requests of in, up to a window, without running them, and has the store load what they name. Guesses may be
 // wrong: the first argument is taken for a key, and nothing depends on it.
 func (c *client) lookAhead(in []byte) {
-	want := c.w.Ahead[:0]
+	want := c.W.Ahead[:0]
 	for at := 0; len(want) < core.Window; {
 		first, second, last, n := resp.Glance(in[at:])
 		if n == 0 {
@@ -28,10 +28,10 @@ func (c *client) lookAhead(in []byte) {
 			w.Key.Hash = c.e.store.Key(first).Hash
 		}
 	}
-	c.w.Ahead, c.ahead = want, want
-	if len(want) > 1 && c.settled && (c.entered || c.tx.TryEnter()) {
+	c.W.Ahead, c.ahead = want, want
+	if len(want) > 1 && c.settled && (c.entered || c.Tx.TryEnter()) {
 		c.entered = true
-		c.tx.LookAhead(c.db, want)
+		c.Tx.LookAhead(c.DB, want)
 	}
 }
 
@@ -39,9 +39,9 @@ func (c *client) lookAhead(in []byte) {
 func (c *client) NextKey(in []byte) (db int, key core.Key, ok bool) {
 	first, _, _, n := resp.Glance(in)
 	if n == 0 || len(first) == 0 || !c.settled {
-		return c.db, key, false
+		return c.DB, key, false
 	}
-	return c.db, c.e.store.Key(first), true
+	return c.DB, c.e.store.Key(first), true
 }
 
 // key hashes an argument, unless that was done when looking ahead.

@@ -49,9 +49,9 @@ func TestHashedOnce(t *testing.T) {
 	c := newRig(t, core.Options{}).client()
 	c.do("SET", "filler", strings.Repeat("x", 5<<20))
 	in := []byte(request("GET", "one") + request("GET", "one") + request("GET", "two"))
-	c.w, c.tx = c.worker, c.worker.Tx
+	c.W, c.Tx = c.worker, c.worker.Tx
 	c.lookAhead(in)
-	defer c.tx.Leave()
+	defer c.Tx.Leave()
 	if len(c.ahead) != 3 || !c.entered {
 		t.Fatalf("%d requests were looked at", len(c.ahead))
 	}
@@ -68,5 +68,5 @@ func TestHashedOnce(t *testing.T) {
 	if k := c.key([]byte("one")); k.Hash != mark.Hash {
 		t.Error("the hash was taken for another argument")
 	}
-	c.entered, c.ahead, c.w = false, nil, nil
+	c.entered, c.ahead, c.W = false, nil, nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/redis/acl"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/replay"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
@@ -50,21 +51,18 @@ type Applier struct {
 	window [replay.Window]replay.Command
 }
 
-// recordedBulk bounds words: whoever recorded them had a limit of his own.
-const recordedBulk = 1 << 40
-
 // NewApplier makes one for a stream of which everything before a position has been done.
 func (e *Engine) NewApplier(applied int64) *Applier {
 	c := e.hand()
 	e.authorize(c)
-	c.tx.Replay(true)
+	c.Tx.Replay(true)
 	return &Applier{c: c, Result: replay.Result{Applied: applied}}
 }
 
 // authorize makes an engine's own client one that may do everything.
 func (e *Engine) authorize(c *client) {
 	c.conn = &engine.Conn{}
-	c.authed, c.settled, c.entered, c.denyBlocking = true, true, true, true
+	c.authed, c.settled, c.entered, c.DenyBlocking = true, true, true, true
 	c.public.user.Store(acl.NewBook(e.users.Commands()).Default)
 }
 
@@ -75,13 +73,13 @@ func (a *Applier) From(peer net.Addr) *engine.Conn {
 }
 
 // RecordedAt says when what comes next was recorded, in Unix ms: times that a command counts from the present are counted from there. 0: not known, the present is now.
-func (a *Applier) RecordedAt(ms int64) { a.c.tx.RecordedAt(ms) }
+func (a *Applier) RecordedAt(ms int64) { a.c.Tx.RecordedAt(ms) }
 
 // Select has the stream go on in a database.
 func (a *Applier) Select(db int) { a.c.selectDB(db) }
 
 // Database is the one that the stream is in.
-func (a *Applier) Database() int { return a.c.db }
+func (a *Applier) Database() int { return a.c.DB }
 
 // Outcome is what became of the stream so far.
 func (a *Applier) Outcome() replay.Result { return a.Result }
@@ -93,7 +91,7 @@ const mostInside = 1000
 func (a *Applier) Run(list []replay.Command) error {
 	err := engine.Catch("applier", a.c.e.log, func() error { return a.run(list) })
 	if errors.Is(err, engine.ErrPanic) {
-		a.c.tx.Abandon()
+		a.c.Tx.Abandon()
 		a.inside = 0
 		return &replay.Error{At: a.Applied, Why: err}
 	}
@@ -111,7 +109,7 @@ func (a *Applier) run(list []replay.Command) error {
 			a.Rest()
 		}
 		if a.inside++; a.inside == 1 {
-			a.c.tx.Enter()
+			a.c.Tx.Enter()
 		}
 		if err := a.one(&list[i]); err != nil {
 			a.Rest()
@@ -123,7 +121,7 @@ func (a *Applier) run(list []replay.Command) error {
 }
 
 // begins accounts for what ran before a command, if that was another one.
-func (a *Applier) begins(cmd *command) {
+func (a *Applier) begins(cmd *command.Row) {
 	if a.c.run.cmd != cmd {
 		a.accountForRest()
 	}
@@ -137,7 +135,7 @@ func (a *Applier) accountForRest() {
 }
 
 // ends counts a command that has just been run, and shows it to monitors. Its request had so many bytes; nobody reads its reply.
-func (a *Applier) ends(cmd *command, request int) {
+func (a *Applier) ends(cmd *command.Row, request int) {
 	if a.Counts {
 		a.show(cmd)
 		a.countSlot(cmd, request)
@@ -145,7 +143,7 @@ func (a *Applier) ends(cmd *command, request int) {
 	}
 }
 
-func (a *Applier) show(cmd *command) {
+func (a *Applier) show(cmd *command.Row) {
 	if a.Counts && a.c.e.alert.Load()&alertMonitor != 0 {
 		a.c.show(cmd, "", false)
 	}
@@ -156,21 +154,21 @@ func (a *Applier) Rest() {
 	if a.inside == 0 {
 		return
 	}
-	a.c.tx.Leave()
+	a.c.Tx.Leave()
 	a.inside = 0
 	if e := a.c.e; a.c.flushed && !e.data.Progress.On() {
 		a.c.flushed = false
 		e.data.SaveFlushed()
 	}
-	if a.c.e.events.waiting.Load() {
-		a.c.e.events.deliver()
+	if a.c.e.shared.Events.Waiting.Load() {
+		a.c.e.shared.Events.Deliver()
 	}
 }
 
 // Feed runs the whole commands at the start of in, which continues the stream at the position of the last byte taken, and rests. What is not taken has to come again with more behind it.
 func (a *Applier) Feed(in []byte, at int64) (taken int, err error) {
 	defer a.Rest()
-	lim := resp.Limits{MaxBulk: recordedBulk}
+	lim := resp.Limits{MaxBulk: command.RecordedBulk}
 	for err == nil {
 		n := 0
 		for n < len(a.window) {
@@ -211,7 +209,7 @@ func (a *Applier) Forget() {
 // one runs a command, or keeps it until the transaction that it is in is whole.
 func (a *Applier) one(r *replay.Command) error {
 	c, t := a.c, a.c.e.table
-	var cmd *command
+	var cmd *command.Row
 	var err error
 	if len(r.Words) > 0 {
 		cmd, err = t.recorded(r.Words)
@@ -234,7 +232,7 @@ func (a *Applier) one(r *replay.Command) error {
 		return nil
 	}
 	a.begins(cmd)
-	c.args = r.Words
+	c.Args = r.Words
 	size := int(r.To - r.From)
 	switch {
 	case cmd == t.multi:
@@ -245,18 +243,18 @@ func (a *Applier) one(r *replay.Command) error {
 	case cmd == t.exec:
 		began := c.run.start
 		err = a.exec(r.From)
-		c.args, c.run.start = r.Words, began // EXEC's own time is that of all
+		c.Args, c.run.start = r.Words, began // EXEC's own time is that of all
 		a.ends(cmd, size)
-	case cmd.flags&(write|mayReplicate|applied) == 0:
-		if cmd.full != "ping" && cmd.full != "replconf" { // those are a part of any primary's stream
-			a.Passed.Add(r.From, cmd.full)
+	case cmd.Flags&(command.Write|command.MayReplicate|command.Applied) == 0:
+		if cmd.Full != "ping" && cmd.Full != "replconf" { // those are a part of any primary's stream
+			a.Passed.Add(r.From, cmd.Full)
 		}
 		a.show(cmd)
 		if a.Seen != nil && a.group == nil {
 			a.Seen(r.Words)
 			a.idle(r)
 		}
-	case a.late && cmd.flags&pubsub != 0:
+	case a.late && cmd.Flags&command.PubSub != 0:
 	case a.group != nil:
 		for c.queue(cmd) != nil { // refused only while a script that is overdue holds the keys
 			if err := a.await(); err != nil {
@@ -266,7 +264,7 @@ func (a *Applier) one(r *replay.Command) error {
 		return nil
 	default:
 		err = a.command(cmd, r.From)
-		if a.ends(cmd, size); cmd.flags&pubsub != 0 {
+		if a.ends(cmd, size); cmd.Flags&command.PubSub != 0 {
 			a.idle(r)
 		}
 	}
@@ -278,7 +276,7 @@ func (a *Applier) one(r *replay.Command) error {
 
 // aboutSlots recognizes what the primary of a Valkey cluster tells its replicas about slots. It changes no data.
 func aboutSlots(words [][]byte) bool {
-	return len(words) > 1 && equalFold(words[0], "cluster") && equalFold(words[1], "setslot")
+	return len(words) > 1 && command.EqualFold(words[0], "cluster") && command.EqualFold(words[1], "setslot")
 }
 
 func (a *Applier) idle(r *replay.Command) {
@@ -288,11 +286,11 @@ func (a *Applier) idle(r *replay.Command) {
 }
 
 // command runs a command that stands alone.
-func (a *Applier) command(cmd *command, at int64) error {
+func (a *Applier) command(cmd *command.Row, at int64) error {
 	c := a.c
-	c.cmd = cmd
+	c.Cmd = cmd
 	for {
-		c.w.Out = c.w.Out[:0]
+		c.W.Out = c.W.Out[:0]
 		switch err := c.execute(cmd); {
 		case errors.Is(err, errHeld):
 			if err := a.await(); err != nil {
@@ -300,7 +298,7 @@ func (a *Applier) command(cmd *command, at int64) error {
 			}
 		case err != nil && a.Strict:
 			return failedAt(at, cmd, err)
-		case err != nil && cmd.flags&mustApply != 0:
+		case err != nil && cmd.Flags&command.MustApply != 0:
 			return &replay.Error{At: at, Why: err}
 		default:
 			if err != nil {
@@ -311,14 +309,14 @@ func (a *Applier) command(cmd *command, at int64) error {
 	}
 }
 
-func failedAt(at int64, cmd *command, err error) error {
-	return &replay.Error{At: at, Why: fmt.Errorf("%s failed: %w", cmd.full, err)}
+func failedAt(at int64, cmd *command.Row, err error) error {
+	return &replay.Error{At: at, Why: fmt.Errorf("%s failed: %w", cmd.Full, err)}
 }
 
-func (a *Applier) fails(at int64, cmd *command, err error) {
+func (a *Applier) fails(at int64, cmd *command.Row, err error) {
 	a.Failed.Add(at, err)
 	if a.Wrong != nil {
-		a.Wrong(at, cmd.full, err)
+		a.Wrong(at, cmd.Full, err)
 	}
 }
 
@@ -333,11 +331,11 @@ func (a *Applier) exec(at int64) error {
 	for {
 		if t.roams {
 			var err error
-			a.c.tx.Exclusive(func() { err = a.all(t, at) })
+			a.c.Tx.Exclusive(func() { err = a.all(t, at) })
 			return err
 		}
 		if t.lock(a.c) == nil {
-			defer a.c.tx.Unlock()
+			defer a.c.Tx.Unlock()
 			return a.all(t, at)
 		}
 		if err := a.await(); err != nil {
@@ -350,18 +348,18 @@ func (a *Applier) exec(at int64) error {
 func (a *Applier) all(t *transaction, at int64) (wrong error) {
 	c, rest := a.c, t.words
 	t.running = true
-	c.tx.BeginGroup()
+	c.Tx.BeginGroup()
 	for _, q := range t.requests {
 		a.begins(q.cmd)
-		c.args, c.cmd, rest = rest[:q.words:q.words], q.cmd, rest[q.words:]
+		c.Args, c.Cmd, rest = rest[:q.words:q.words], q.cmd, rest[q.words:]
 		c.findKeys(q.cmd)
-		c.w.Out = c.w.Out[:0]
+		c.W.Out = c.W.Out[:0]
 		if err := c.perform(q.cmd); err != nil {
 			if a.Strict {
 				wrong = failedAt(at, q.cmd, err)
 				break
 			}
-			if a.fails(at, q.cmd, err); q.cmd.flags&mustApply != 0 {
+			if a.fails(at, q.cmd, err); q.cmd.Flags&command.MustApply != 0 {
 				wrong = &replay.Error{At: at, Why: err}
 				break
 			}
@@ -370,11 +368,11 @@ func (a *Applier) all(t *transaction, at int64) (wrong error) {
 	}
 	a.accountForRest()
 	if t.recorded {
-		c.tx.Record(c.db, wordEXEC)
+		c.Tx.Record(c.DB, wordEXEC)
 	}
-	c.tx.EndGroup()
+	c.Tx.EndGroup()
 	t.running = false
-	if c.tx.Ready() {
+	if c.Tx.Ready() {
 		c.serve()
 	}
 	return wrong
@@ -383,9 +381,9 @@ func (a *Applier) all(t *transaction, at int64) (wrong error) {
 // await waits, outside of the store, until what a command needs is no longer held.
 func (a *Applier) await() error {
 	e, free := a.c.e, make(chan struct{})
-	a.c.tx.Leave()
+	a.c.Tx.Leave()
 	defer func() {
-		a.c.tx.Enter()
+		a.c.Tx.Enter()
 		if a.Counts {
 			a.c.run.start = e.clock() // waiting is not the command's
 		}
@@ -403,10 +401,10 @@ func (a *Applier) await() error {
 func (a *Applier) lookAhead(list []replay.Command) {
 	c := a.c
 	c.ahead = nil
-	if len(list) < 2 || a.group != nil || !c.tx.WorthWhile() {
+	if len(list) < 2 || a.group != nil || !c.Tx.WorthWhile() {
 		return
 	}
-	want := c.w.Ahead[:0]
+	want := c.W.Ahead[:0]
 	for i := range list {
 		var w core.Wanted
 		words := list[i].Words
@@ -418,10 +416,10 @@ func (a *Applier) lookAhead(list []replay.Command) {
 		}
 		want = append(want, w)
 	}
-	c.w.Ahead, c.ahead = want, want
+	c.W.Ahead, c.ahead = want, want
 	if a.inside == 0 {
-		c.tx.Enter()
+		c.Tx.Enter()
 		a.inside = 1
 	}
-	c.tx.LookAhead(c.db, want)
+	c.Tx.LookAhead(c.DB, want)
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/racing"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/replay"
 )
 
@@ -155,7 +156,7 @@ func TestApplierTakesAStreamInPieces(t *testing.T) {
 		a := r.e.NewApplier(0)
 		asked := int64(-1)
 		a.Seen = func(words [][]byte) {
-			if equalFold(words[0], "replconf") {
+			if command.EqualFold(words[0], "replconf") {
 				asked = a.Applied
 			}
 		}

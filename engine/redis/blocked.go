@@ -9,6 +9,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/latency"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
@@ -18,20 +19,16 @@ import (
 // written before the wait begins, and read by those who hold or have ended it; reply is written by the one who ended it.
 type blocked struct {
 	core.Wait
+	command.Waiter
 	c     *client
 	post  func(*engine.Worker) // deliver
-	cmd   *command
-	args  [][]byte // copies, as the command is to be run again
-	late  string   // the reply on timeout, unless the row makes it
-	pos   uint64   // position of the client's last change in the change log
+	cmd   *command.Row
+	late  string // the reply on timeout, unless the row makes it
+	pos   uint64 // position of the client's last change in the change log
 	until time.Duration
 	size  int
 
-	streams int           // of XREAD and XREADGROUP: how many; their names and then the ids are the last arguments
-	groupAt int           // of XREADGROUP: which argument is the group
-	minIdle int64         // of XREADGROUP CLAIM: ms from which pending entries end the wait; else -1
-	soon    atomic.Int64  // and in how many ms one will be as old as that, as far as those know who looked; 0: none is pending
-	look    time.Duration // when it looks at its keys again by itself; 0: never. Its own loop's
+	look time.Duration // when it checks its keys again without a change; 0: never. Only its own loop uses it
 
 	turn  atomic.Uint64 // counts the waits
 	stops atomic.Bool   // SHUTDOWN waits: only its outcome ends that
@@ -42,23 +39,20 @@ type blocked struct {
 	someText [64]byte
 }
 
-// longest is from when on a time is no different from for ever.
-const longest = 100 * 365 * 24 * time.Hour
-
-// await is the end of a blocking command that found nothing: it waits for its keys, which are locked. A client that must not wait gets at once
-// what it would get in the end.
-func (c *client) await(keys []core.Key, ms int64) error {
-	if c.denyBlocking {
-		c.nullArray()
-		return nil
-	}
+// Block implements command.Host.
+func (c *client) Block(keys []core.Key, ms int64) {
 	late := "*-1\r\n"
-	if c.v3 {
+	if c.V3 {
 		late = "_\r\n"
 	}
 	c.block(ms, late, keys...)
-	return nil
 }
+
+// Waiter implements command.Host.
+func (c *client) Waiter() *command.Waiter { return &c.waiter().Waiter }
+
+// RecheckSoon implements command.Host.
+func (c *client) RecheckSoon() { c.waiter().lookSoon() }
 
 // waiter is the client's blocked, made when it is needed first.
 func (c *client) waiter() *blocked {
@@ -74,35 +68,36 @@ func (c *client) waiter() *blocked {
 // block suspends the client until one of the keys has something for it, or the time is up.
 func (c *client) block(ms int64, late string, keys ...core.Key) {
 	b := c.waiter()
-	b.cmd, b.late, b.mute, b.until, b.look, b.size, b.pos = c.cmd, late, c.replyOff || c.skip, 0, 0, 0, c.logged
+	b.cmd, b.late, b.mute, b.until, b.look, b.size, b.pos = c.Cmd, late, c.replyOff || c.skip, 0, 0, 0, c.logged
+	b.DB = c.DB
 	b.turn.Add(1)
-	b.Gone = c.cmd.flags&keyless != 0
-	for _, a := range c.args {
+	b.Gone = c.Cmd.Flags&command.Keyless != 0
+	for _, a := range c.Args {
 		b.size += len(a)
 	}
 	text := b.someText[:0]
 	if b.size > len(b.someText) {
 		text = make([]byte, 0, b.size)
 	}
-	if b.args = b.someArgs[:0]; len(c.args) > len(b.someArgs) {
-		b.args = make([][]byte, 0, len(c.args))
+	if b.Args = b.someArgs[:0]; len(c.Args) > len(b.someArgs) {
+		b.Args = make([][]byte, 0, len(c.Args))
 	}
-	for _, a := range c.args {
+	for _, a := range c.Args {
 		text = append(text, a...)
-		b.args = append(b.args, text[len(text)-len(a):len(text):len(text)])
+		b.Args = append(b.Args, text[len(text)-len(a):len(text):len(text)])
 	}
-	b.size += len(b.args)*wordBytes + blockedBytes
+	b.size += len(b.Args)*wordBytes + blockedBytes
 	c.hold(b.size)
 	c.parked, c.waits = true, true
 	c.conn.Suspend()
-	if ms > 0 && ms < longest.Milliseconds() {
+	if ms > 0 && ms < command.Longest.Milliseconds() {
 		after := time.Duration(ms) * time.Millisecond
 		b.until = c.e.clock() + after
 		c.e.timed.Add(1)
 		c.conn.WakeAt(after)
 	}
 	if len(keys) > 0 {
-		c.tx.Await(&b.Wait, c.db, keys)
+		c.Tx.Await(&b.Wait, c.DB, keys)
 	} else {
 		b.Begin()
 	}
@@ -144,10 +139,10 @@ func (b *blocked) deliver(w *engine.Worker) {
 	if !b.mute {
 		w.Out = append(w.Out, b.reply...)
 	}
-	if b.cmd.flags&write != 0 {
+	if b.cmd.Flags&command.Write != 0 {
 		b.c.holdReplies()
 	}
-	b.args, b.someArgs, b.reply = nil, [3][]byte{}, nil
+	b.Args, b.someArgs, b.reply = nil, [3][]byte{}, nil
 	b.c.conn.WakeAt(-1)
 	b.c.conn.GoOn()
 }
@@ -184,12 +179,12 @@ func (b *blocked) wake() {
 
 // conclude makes the reply of a wait that ends without its command being run again, and counts the call.
 func (b *blocked) conclude() {
-	if b.cmd.late != nil {
-		b.reply = b.cmd.late(b)
+	if b.cmd.Late != nil {
+		b.reply = b.cmd.Late(&b.c.Context)
 	} else {
 		b.reply = append(b.someText[:0], b.late...)
 	}
-	b.c.e.counters(0).row(b.cmd.id).calls.Add(1)
+	b.c.e.counters(0).row(b.cmd.ID).calls.Add(1)
 	b.c.conn.Ran(1)
 	b.countSlot(0, len(b.reply))
 }
@@ -212,7 +207,7 @@ func (b *blocked) unblock(failed bool) bool {
 func (b *blocked) fail(err error) {
 	b.reply = resp.AppendError(b.someText[:0], err.Error())
 	b.c.e.countError(err.Error())
-	row := b.c.e.counters(0).row(b.cmd.id)
+	row := b.c.e.counters(0).row(b.cmd.ID)
 	row.calls.Add(1)
 	row.failed.Add(1)
 	b.c.conn.Ran(1)
@@ -223,7 +218,7 @@ func (b *blocked) fail(err error) {
 // waiting, exchanged, so that others get in between.
 func (c *client) serve() {
 	for {
-		line, ok := c.tx.NextLine()
+		line, ok := c.Tx.NextLine()
 		if !ok {
 			return
 		}
@@ -233,9 +228,9 @@ func (c *client) serve() {
 
 func (c *client) serveLine(line *core.Line) {
 	key := [1]core.Key{line.Key()}
-	if !c.tx.Also(key[:]) {
-		c.tx.Unlock()
-		c.tx.Lock(key[:])
+	if !c.Tx.Also(key[:]) {
+		c.Tx.Unlock()
+		c.Tx.Lock(key[:])
 	}
 	var held *blocked
 	defer func() {
@@ -244,8 +239,8 @@ func (c *client) serveLine(line *core.Line) {
 		}
 	}()
 	for {
-		it := c.tx.Find(line.DB(), key[0])
-		w := c.tx.Next(line, !it.Ok())
+		it := c.Tx.Find(line.DB(), key[0])
+		w := c.Tx.Next(line, !it.Ok())
 		if w == nil {
 			return
 		}
@@ -254,12 +249,12 @@ func (c *client) serveLine(line *core.Line) {
 			continue
 		}
 		held = b
-		if !b.cmd.ready(c, b, key[0], it) {
+		if !b.cmd.Ready(&c.Context, &b.Waiter, key[0], it) {
 			b.Resume()
 		} else if all := c.lockFor(b, key[0]); all != nil {
 			b.Resume()
-			c.tx.Unlock()
-			c.tx.Lock(all)
+			c.Tx.Unlock()
+			c.Tx.Lock(all)
 			line.Again()
 		} else {
 			b.EndHeld()
@@ -274,15 +269,15 @@ func (c *client) serveLine(line *core.Line) {
 // lockFor locks what the command of a held wait needs beside the key that is locked. Where that cannot be had without waiting, it gives
 // the keys that are to be locked all at once.
 func (c *client) lockFor(b *blocked, key core.Key) []core.Key {
-	if b.cmd.single > 0 {
+	if b.cmd.Single > 0 {
 		return nil
 	}
-	keys := c.w.Keys[:0]
-	for walk := b.cmd.walkKeys(b.args); walk.next(); {
-		keys = append(keys, c.e.store.Key(b.args[walk.arg]))
+	keys := c.W.Keys[:0]
+	for walk := b.cmd.WalkKeys(b.Args); walk.Next(); {
+		keys = append(keys, c.e.store.Key(b.Args[walk.Arg]))
 	}
-	c.w.Keys = keys[:0]
-	if len(keys) == 1 || c.tx.Also(keys) {
+	c.W.Keys = keys[:0]
+	if len(keys) == 1 || c.Tx.Also(keys) {
 		return nil
 	}
 	all := []core.Key{{Name: slices.Clone(key.Name), Hash: key.Hash}}
@@ -305,7 +300,7 @@ func (c *client) serveOne(b *blocked) {
 		}
 	}()
 	began, before := c.e.clock(), c.st.lookups()
-	out, ran := a.call(b.cmd, b.args)
+	out, ran := a.call(b.cmd, b.Args)
 	c.st.restore(before)
 	if ran {
 		took := c.e.clock() - began
@@ -335,16 +330,16 @@ func (b *blocked) lookAgain(w *engine.Worker) {
 		c.e.store.OnFree(func() { c.conn.Post(b.lookAgain) })
 	case b.look != 0 && b.paused(): // there may be something to claim, which is a change
 		w.Tx.Leave()
-		b.soon.Store(pausedLook)
+		b.Soon.Store(pausedLook)
 	default:
-		c.w, c.tx, c.st = w, w.Tx, c.e.counters(w.Serial)
-		c.tx.Recall(&b.Wait)
+		c.attach(w, c.e.counters(w.Serial))
+		c.Tx.Recall(&b.Wait)
 		c.serve()
-		c.tx.Unlock()
-		c.e.events.deliver()
-		c.tx.Leave()
-		c.tx.Recorded() // whom it served waits by itself
-		c.w, c.tx, c.st = nil, nil, nil
+		c.Tx.Unlock()
+		c.e.shared.Events.Deliver()
+		c.Tx.Leave()
+		c.Tx.Recorded() // whom it served waits by itself
+		c.detach()
 	}
 	if b.look != 0 && !b.Over() {
 		b.lookSoon()
@@ -353,3 +348,14 @@ func (b *blocked) lookAgain(w *engine.Worker) {
 
 // pausedLook is in how many ms a client looks again that could not because of a pause.
 const pausedLook = 100
+
+// lookSoon has a blocked XREADGROUP CLAIM look at its streams again when the next pending entry is old enough, or one that is handed out from now on may be.
+func (b *blocked) lookSoon() {
+	after := max(b.MinIdle, 10)
+	if soon := b.Soon.Load(); soon != 0 {
+		after = min(after, soon)
+	}
+	b.Soon.Store(0)
+	b.look = b.c.e.clock() + time.Duration(after)*time.Millisecond
+	b.wake()
+}

@@ -47,7 +47,7 @@ func TestBroadcastNoLoop(t *testing.T) {
 	a, c := &tracker{id: 1}, &tracker{id: 2}
 	for _, tr := range []*tracker{a, c} {
 		conn := r.client()
-		conn.v3 = true
+		conn.V3 = true
 		conn.setBit(bitV3, true)
 		tr.e, tr.c, tr.feeding = r.e, conn.client, true
 		tr.mode.Store(trackOn | trackBcast | trackNoLoop)

@@ -8,18 +8,19 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/redis/acl"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
 // client is one connection's state. public is read by other goroutines (CLIENT LIST); all the rest belongs to the loop that owns the connection. What every request
 // needs stands first, up to the beginning of public, in few cache lines: those of other clients have displaced it since the last one.
 type client struct {
+	command.Context
+
 	e      *Engine
 	conn   *engine.Conn
-	db     int
 	parser resp.Parser
 
-	v3           bool
 	authed       bool
 	settled      bool
 	entered      bool // holds the shared side of the store
@@ -39,23 +40,14 @@ type client struct {
 	waited       bool // the current login has done its waiting
 	skip         bool // the current reply is not sent
 	skipNext     bool
-	unheard      bool // its changes cause no keyspace events: it moves slots between nodes
 	counts       bool // the current request is one of those that slotUses counts
-	told         bool // the journal has got all there is already
 	flushed      bool // its request has emptied the store, so the snapshot on the disk has to be emptied too
 
 	// These exist only while Feed runs.
-	w        *engine.Worker
-	tx       *core.Tx
-	st       *counters
-	cmd      *command
-	run      run
-	args     [][]byte      // words of the current request; they alias the read buffer until the handler returns
-	keys     []core.Key    // its keys in the order of the row's key specs
-	ahead    []core.Wanted // of the current request and those behind it, as far as they were looked at
-	replaced [][]byte      // what the journal gets instead of args
+	st    *counters
+	run   run
+	ahead []core.Wanted // of the current request and those behind it, as far as they were looked at
 
-	dirty    int          // changes made by the current command
 	rest     int          // bytes that the last Feed left: the start of a request
 	redacted uint64       // bit n: argument n is a secret; the last bit stands for all arguments from there on
 	multi    *transaction // being collected or run, nil outside
@@ -65,11 +57,8 @@ type client struct {
 
 	routes *routes // routes of the cluster by which the current request was admitted
 
-	watch        *core.Watch // keys of WATCH, nil without
-	script       *runner     // of an agent: the script that it works for
-	denyBlocking bool        // a blocking command answers at once as if its time were up
-
-	pending pendingEvent // what the current command's next keyspace event carries
+	watch  *core.Watch // keys of WATCH, nil without
+	script *runner     // of an agent: the script that it works for
 
 	logged   uint64       // position of its last change in the log
 	short    int64        // bytes that the current command lacks, with errRoom
@@ -83,9 +72,21 @@ type client struct {
 	overdrawn bool // the current write was admitted though no room could be made for it
 }
 
+// init makes c a client of the engine.
+func (c *client) init(e *Engine, conn *engine.Conn) {
+	c.e, c.conn, c.Server, c.Host = e, conn, &e.shared, c
+}
+
+// attach lends the client a worker and its counters for some requests. detach ends that.
+func (c *client) attach(w *engine.Worker, st *counters) {
+	c.W, c.Tx, c.st, c.Lookups = w, w.Tx, st, &st.Lookups
+}
+
+func (c *client) detach() { c.W, c.Tx, c.st, c.Lookups = nil, nil, nil, nil }
+
 // public is what other goroutines may read.
 type public struct {
-	last                  atomic.Pointer[command]
+	last                  atomic.Pointer[command.Row]
 	subs                  atomic.Pointer[subscriber]  // nil: subscribed to nothing
 	user                  atomic.Pointer[acl.Account] // whose rights it has; never nil
 	held                  atomic.Int64                // bytes kept for it outside of its connection's buffers
@@ -167,33 +168,19 @@ func (c *client) settle() {
 	}
 }
 
-// changed counts changes of the data; the dispatcher then hands the command to the journal.
-func (c *client) changed(n int) { c.dirty += n }
-
-// record replaces what the journal gets for this command. Build the words only if c.tx.Journalling.
-func (c *client) record(words ...[]byte) { c.replaced = words }
-
-// tell hands the journal one of several commands that stand for this one. Call it without words where a change is not for the journal.
-func (c *client) tell(words ...[]byte) {
-	c.told = true
-	if len(words) > 0 {
-		c.journal(words)
-	}
-}
-
-// tellAtOnce hands the journal several commands that stand for this one and must not be torn apart.
-func (c *client) tellAtOnce(list [][][]byte) {
+// TellAtOnce hands the journal several commands that stand for this one and must not be torn apart.
+func (c *client) TellAtOnce(list [][][]byte) {
 	alone := len(list) > 1 && c.script == nil && (c.multi == nil || !c.multi.running) // else they are a part of something whole
 	if alone {
-		c.tx.BeginGroup()
-		c.tx.Record(c.db, wordMULTI)
+		c.Tx.BeginGroup()
+		c.Tx.Record(c.DB, wordMULTI)
 	}
 	for _, words := range list {
-		c.tell(words...)
+		c.Tell(words...)
 	}
 	if alone {
-		c.tx.Record(c.db, wordEXEC)
-		c.tx.EndGroup()
+		c.Tx.Record(c.DB, wordEXEC)
+		c.Tx.EndGroup()
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
@@ -145,7 +146,7 @@ func (f *clientFilter) read(c *client, args [][]byte) error {
 		args = args[2:]
 	}
 	if len(args) > 0 {
-		return errSyntax
+		return command.ErrSyntax
 	}
 	return nil
 }
@@ -160,11 +161,11 @@ func (f *clientFilter) readIDs(not bool, words [][]byte) (n int, err error) {
 		}
 		switch {
 		case !ok && f.lists:
-			return 0, replyError("ERR Invalid client ID")
+			return 0, command.ReplyError("ERR Invalid client ID")
 		case !ok && n > 0:
-			return 0, errSyntax
+			return 0, command.ErrSyntax
 		case !ok || id < 1 && !f.lists:
-			return 0, replyError("ERR client-id should be greater than 0")
+			return 0, command.ReplyError("ERR client-id should be greater than 0")
 		}
 		if f.lists || !slices.Contains(ids, uint64(id)) {
 			ids = append(ids, uint64(id))
@@ -197,7 +198,7 @@ func (f *clientFilter) readOne(c *client, name, kind string, not bool, v []byte)
 	case kind == "USER":
 		user := c.e.users.Find(v)
 		if user == nil {
-			return errorf("ERR No such user '%s'", cstr(v, len(v)))
+			return command.Errorf("ERR No such user '%s'", command.CString(v, len(v)))
 		}
 		f.addTest(not, func(p *candidate) bool { return p.o != nil && p.o.public.user.Load() == user })
 	case kind == "ADDR":
@@ -215,9 +216,9 @@ func (f *clientFilter) readOne(c *client, name, kind string, not bool, v []byte)
 	case kind == "DB":
 		db, ok := resp.ParseInt(v)
 		if last := int64(c.e.store.Databases() - 1); !ok {
-			return errorf("ERR %s is not an integer or out of range", name)
+			return command.Errorf("ERR %s is not an integer or out of range", name)
 		} else if db < 0 || db > last {
-			return errorf("ERR %s number should be between 0 and %d", name, last)
+			return command.Errorf("ERR %s number should be between 0 and %d", name, last)
 		}
 		f.addTest(not, func(p *candidate) bool { return p.o != nil && int64(p.o.public.db.Load()) == db })
 	case kind == "FLAGS":
@@ -230,14 +231,14 @@ func (f *clientFilter) readOne(c *client, name, kind string, not bool, v []byte)
 			return err
 		}
 		f.addTest(not, func(p *candidate) bool { return p.o != nil && hasAll(p.o.capa(), value) })
-	case name == "SKIPME" && equalFold(v, "yes"):
+	case name == "SKIPME" && command.EqualFold(v, "yes"):
 		f.skipMe = true
-	case name == "SKIPME" && equalFold(v, "no"):
+	case name == "SKIPME" && command.EqualFold(v, "no"):
 		f.skipMe = false
 	case name == "MAXAGE" || name == "IDLE":
 		return f.readSeconds(strings.ToLower(name), v)
 	default:
-		return errSyntax
+		return command.ErrSyntax
 	}
 	return nil
 }
@@ -246,9 +247,9 @@ func (f *clientFilter) readSeconds(name string, v []byte) error {
 	n, ok := resp.ParseInt(v)
 	switch {
 	case !ok:
-		return errorf("ERR %s is not an integer or out of range", name)
+		return command.Errorf("ERR %s is not an integer or out of range", name)
 	case n <= 0:
-		return errorf("ERR %s should be greater than 0", name)
+		return command.Errorf("ERR %s should be greater than 0", name)
 	}
 	least, of := time.Duration(min(n, 1<<33))*time.Second, (*candidate).age
 	if name == "idle" {
@@ -270,9 +271,9 @@ func onlyOf(v []byte, letters, what, name string, not bool) error {
 	case unknown == "":
 		return nil
 	case not:
-		return errorf("ERR Unknown %s found in the %s filter: %s", what, name, cstr([]byte(unknown), len(unknown)))
+		return command.Errorf("ERR Unknown %s found in the %s filter: %s", what, name, command.CString([]byte(unknown), len(unknown)))
 	}
-	return errorf("ERR Unknown %s found in the provided filter: %s", what, cstr([]byte(unknown), len(unknown)))
+	return command.Errorf("ERR Unknown %s found in the provided filter: %s", what, command.CString([]byte(unknown), len(unknown)))
 }
 
 // hasAll tells whether text has all of some letters.

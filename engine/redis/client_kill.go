@@ -2,14 +2,16 @@
 
 package redis
 
+import "github.com/cachesrv/cachesrv/engine/redis/internal/command"
+
 // CLIENT KILL ip:port | filter value …
 func cmdCLIENTKILL(c *client) error {
-	old := len(c.args) == 3
+	old := len(c.Args) == 3
 	f := clientFilter{skipMe: true}
 	if old {
 		f.skipMe = false
-		f.addTest(false, func(p *candidate) bool { return p.addr() == string(c.args[2]) })
-	} else if err := f.read(c, c.args[2:]); err != nil {
+		f.addTest(false, func(p *candidate) bool { return p.addr() == string(c.Args[2]) })
+	} else if err := f.read(c, c.Args[2:]); err != nil {
 		return err
 	}
 	killed, me := 0, false
@@ -27,11 +29,11 @@ func cmdCLIENTKILL(c *client) error {
 	})
 	switch {
 	case old && killed == 0:
-		return replyError("ERR No such client")
+		return command.ReplyError("ERR No such client")
 	case old:
-		c.ok()
+		c.OK()
 	default:
-		c.integer(int64(killed))
+		c.Integer(int64(killed))
 	}
 	if me { // the reply still goes out
 		c.close("CLIENT KILL")

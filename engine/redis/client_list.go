@@ -7,11 +7,12 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // CLIENT INFO
 func cmdCLIENTINFO(c *client) error {
-	c.verbatim(string(c.describe(nil, c.conn)) + "\n")
+	c.Verbatim(string(c.describe(nil, c.conn)) + "\n")
 	return nil
 }
 
@@ -26,17 +27,17 @@ func (c *client) describe(b []byte, conn *engine.Conn) []byte {
 	last := o.public.last.Load()
 	args := 0
 	if asks := o == c || c.script != nil && c.script.c == o; asks {
-		if last = o.cmd; o.multi != nil && o.multi.running {
+		if last = o.Cmd; o.multi != nil && o.multi.running {
 			last = c.e.table.exec
 		}
-		for _, a := range o.args {
+		for _, a := range o.Args {
 			args += len(a)
 		}
-		query += wireBytes(o.args...) // the request that asks lies in a buffer of the loop
+		query += wireBytes(o.Args...) // the request that asks lies in a buffer of the loop
 	}
 	name := "NULL"
 	if last != nil {
-		name = last.full
+		name = last.Full
 	}
 	queued, multi := int(o.public.queued.Load())-1, 0
 	if queued >= 0 {
@@ -143,11 +144,11 @@ const (
 
 func classNamed(b []byte) (clientClass, error) {
 	for _, c := range classNames {
-		if equalFold(b, c.name) {
+		if command.EqualFold(b, c.name) {
 			return c.class, nil
 		}
 	}
-	return 0, errorf("ERR Unknown client type '%s'", cstr(b, len(b)))
+	return 0, command.Errorf("ERR Unknown client type '%s'", command.CString(b, len(b)))
 }
 
 // classOf tells a connection's class; a monitor is a normal client. Any goroutine may ask.
@@ -170,7 +171,7 @@ func classOf(conn *engine.Conn) clientClass {
 // CLIENT LIST [filter value …]
 func cmdCLIENTLIST(c *client) error {
 	f := clientFilter{lists: true}
-	if err := f.read(c, c.args[2:]); err != nil {
+	if err := f.read(c, c.Args[2:]); err != nil {
 		return err
 	}
 	var out []byte
@@ -182,6 +183,6 @@ func cmdCLIENTLIST(c *client) error {
 		}
 		return true
 	})
-	c.verbatim(string(out))
+	c.Verbatim(string(out))
 	return nil
 }

@@ -364,13 +364,13 @@ func (n *clusterNode) sendBlocked() {
 // leaveWait is for the client's own loop.
 func (c *client) leaveWait() {
 	b := c.public.blocked.Load()
-	if b == nil || b.Over() || len(b.cmd.keys) == 0 {
+	if b == nil || b.Over() || len(b.cmd.Keys) == 0 {
 		return
 	}
 	r := c.e.cluster.routes.Load()
-	for walk := b.cmd.walkKeys(b.args); walk.next(); {
+	for walk := b.cmd.WalkKeys(b.Args); walk.Next(); {
 		var err error
-		slot := core.Slot(b.args[walk.arg])
+		slot := core.Slot(b.Args[walk.Arg])
 		switch to := r.of(slot); {
 		case !r.up:
 			err = errClusterDown

@@ -12,6 +12,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/cluster"
 	"github.com/cachesrv/cachesrv/engine/group"
 	"github.com/cachesrv/cachesrv/engine/group/member"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // nodeLine is a node's line in CLUSTER NODES.
@@ -100,26 +101,26 @@ func cmdCLUSTERNODES(c *client) error {
 			}
 		}
 	}
-	c.verbatim(b.String())
+	c.Verbatim(b.String())
 	return nil
 }
 
 // CLUSTER REPLICAS node-id, CLUSTER SLAVES node-id
 func cmdCLUSTERREPLICAS(c *client) error {
 	r := c.e.cluster.routes.Load()
-	sh, m := r.state.Find(string(c.args[2]))
+	sh, m := r.state.Find(string(c.Args[2]))
 	switch {
 	case m == nil:
-		return errorf("ERR Unknown node %s", c.args[2])
+		return command.Errorf("ERR Unknown node %s", c.Args[2])
 	case !sh.Leads(m.ID):
-		return replyError("ERR The specified node is not a master")
+		return command.ReplyError("ERR The specified node is not a master")
 	}
-	c.array(len(sh.Group.Members) - 1)
+	c.Array(len(sh.Group.Members) - 1)
 	for i := range sh.Group.Members {
 		if o := &sh.Group.Members[i]; o.ID != m.ID {
 			var b strings.Builder
 			c.nodeLine(&b, r, sh, o)
-			c.bulkString(strings.TrimSuffix(b.String(), "\n"))
+			c.BulkString(strings.TrimSuffix(b.String(), "\n"))
 		}
 	}
 	return nil
@@ -128,7 +129,7 @@ func cmdCLUSTERREPLICAS(c *client) error {
 // CLUSTER SLOTS
 func cmdCLUSTERSLOTS(c *client) error {
 	r := c.e.cluster.routes.Load()
-	mark, n := c.openArray(), 0
+	mark, n := c.OpenArray(), 0
 	for first := 0; first < core.SlotCount; {
 		last := first
 		for last+1 < core.SlotCount && r.owner[last+1] == r.owner[first] {
@@ -140,7 +141,7 @@ func cmdCLUSTERSLOTS(c *client) error {
 		}
 		first = last + 1
 	}
-	c.closeArray(mark, n)
+	c.CloseArray(mark, n)
 	return nil
 }
 
@@ -153,19 +154,19 @@ func (c *client) slotRange(r *routes, sh *cluster.Shard, first, last int) {
 			list = append(list, m)
 		}
 	}
-	c.array(2 + len(list))
-	c.integer(int64(first))
-	c.integer(int64(last))
+	c.Array(2 + len(list))
+	c.Integer(int64(first))
+	c.Integer(int64(last))
 	for _, m := range list {
 		host, port := c.endpoint(m)
-		c.array(4)
+		c.Array(4)
 		if host == "" {
-			c.null()
+			c.Null()
 		} else {
-			c.bulkString(host)
+			c.BulkString(host)
 		}
-		c.integer(int64(port))
-		c.bulkString(m.ID)
+		c.Integer(int64(port))
+		c.BulkString(m.ID)
 		c.otherNames(m)
 	}
 }
@@ -180,27 +181,27 @@ func (c *client) otherNames(m *group.Member) {
 	if preferred != "hostname" && m.Hostname != "" {
 		facts = append(facts, "hostname", m.Hostname)
 	}
-	c.mapping(len(facts) / 2)
+	c.Mapping(len(facts) / 2)
 	for _, f := range facts {
-		c.bulkString(f)
+		c.BulkString(f)
 	}
 }
 
 // CLUSTER SHARDS
 func cmdCLUSTERSHARDS(c *client) error {
 	r := c.e.cluster.routes.Load()
-	c.array(len(r.state.Shards))
+	c.Array(len(r.state.Shards))
 	for _, sh := range r.state.Shards {
-		c.mapping(2)
-		c.bulkString("slots")
+		c.Mapping(2)
+		c.BulkString("slots")
 		list := cluster.RangesOf(&sh.Slots)
-		c.array(2 * len(list))
+		c.Array(2 * len(list))
 		for _, one := range list {
-			c.integer(int64(one.First))
-			c.integer(int64(one.Last))
+			c.Integer(int64(one.First))
+			c.Integer(int64(one.Last))
 		}
-		c.bulkString("nodes")
-		c.array(len(sh.Group.Members))
+		c.BulkString("nodes")
+		c.Array(len(sh.Group.Members))
 		for i := range sh.Group.Members {
 			c.shardNode(r, sh, &sh.Group.Members[i])
 		}
@@ -236,15 +237,15 @@ func (c *client) shardNode(r *routes, sh *cluster.Shard, m *group.Member) {
 		facts = append(facts, "hostname", m.Hostname)
 	}
 	facts = append(facts, "role", role, "replication-offset", offset, "health", health)
-	c.mapping(len(facts) / 2)
+	c.Mapping(len(facts) / 2)
 	for _, f := range facts {
 		switch f := f.(type) {
 		case string:
-			c.bulkString(f)
+			c.BulkString(f)
 		case int:
-			c.integer(int64(f))
+			c.Integer(int64(f))
 		case int64:
-			c.integer(f)
+			c.Integer(f)
 		}
 	}
 }
@@ -300,7 +301,7 @@ func cmdCLUSTERINFO(c *client) error {
 		line("cluster_raft_role", map[bool]string{true: "leader", false: "follower"}[leader == c.e.cluster.self()])
 		line("cluster_raft_leader", leader)
 	}
-	c.verbatim(b.String())
+	c.Verbatim(b.String())
 	return nil
 }
 
@@ -310,39 +311,39 @@ func cmdCLUSTERLINKS(c *client) error {
 	if m := c.e.group.Present(); m != nil {
 		links = m.Links()
 	}
-	c.array(len(links))
+	c.Array(len(links))
 	for _, l := range links {
 		direction := "to"
 		if l.Incoming {
 			direction = "from"
 		}
-		c.mapping(6)
-		c.bulkString("direction")
-		c.bulkString(direction)
-		c.bulkString("node")
-		c.bulkString(l.Peer)
-		c.bulkString("create-time")
-		c.integer(l.Since.UnixMilli())
-		c.bulkString("events")
-		c.bulkString("r")
-		c.bulkString("send-buffer-allocated")
-		c.integer(0) // who sends waits until the kernel has taken it
-		c.bulkString("send-buffer-used")
-		c.integer(0)
+		c.Mapping(6)
+		c.BulkString("direction")
+		c.BulkString(direction)
+		c.BulkString("node")
+		c.BulkString(l.Peer)
+		c.BulkString("create-time")
+		c.Integer(l.Since.UnixMilli())
+		c.BulkString("events")
+		c.BulkString("r")
+		c.BulkString("send-buffer-allocated")
+		c.Integer(0) // who sends waits until the kernel has taken it
+		c.BulkString("send-buffer-used")
+		c.Integer(0)
 	}
 	return nil
 }
 
 // CLUSTER MYID
 func cmdCLUSTERMYID(c *client) error {
-	c.bulkString(c.e.cluster.self())
+	c.BulkString(c.e.cluster.self())
 	return nil
 }
 
 // CLUSTER MYSHARDID
 func cmdCLUSTERMYSHARDID(c *client) error {
 	if r := c.e.cluster.routes.Load(); r.shard != nil {
-		c.bulkString(r.shard.ID)
+		c.BulkString(r.shard.ID)
 		return nil
 	}
 	return errJoining
@@ -351,10 +352,10 @@ func cmdCLUSTERMYSHARDID(c *client) error {
 // CLUSTER COUNT-FAILURE-REPORTS node-id
 func cmdCLUSTERCOUNTFAILUREREPORTS(c *client) error {
 	r := c.e.cluster.routes.Load()
-	id := string(c.args[2])
+	id := string(c.Args[2])
 	if _, m := r.state.Find(id); m == nil {
-		return errorf("ERR Unknown node %s", id)
+		return command.Errorf("ERR Unknown node %s", id)
 	}
-	c.integer(int64(flagOf(r.state.IsDown(id))))
+	c.Integer(int64(command.FlagOf(r.state.IsDown(id))))
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/cluster"
 	"github.com/cachesrv/cachesrv/engine/group"
 	"github.com/cachesrv/cachesrv/engine/group/member"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 const (
@@ -32,12 +33,12 @@ var (
 func cmdCLUSTERFAILOVER(c *client) error {
 	n := &c.e.cluster
 	r := n.routes.Load()
-	alone := len(c.args) == 3 && equalFold(c.args[2], "takeover")
-	force := alone || len(c.args) == 3 && equalFold(c.args[2], "force")
+	alone := len(c.Args) == 3 && command.EqualFold(c.Args[2], "takeover")
+	force := alone || len(c.Args) == 3 && command.EqualFold(c.Args[2], "force")
 	m := c.e.group.Present()
 	switch {
-	case len(c.args) > 3 || len(c.args) == 3 && !force:
-		return errSyntax
+	case len(c.Args) > 3 || len(c.Args) == 3 && !force:
+		return command.ErrSyntax
 	case r.shard == nil || m == nil:
 		return errJoining
 	case r.leads && (!alone || m.InTouch()):
@@ -69,7 +70,7 @@ func cmdCLUSTERFAILOVER(c *client) error {
 	}) {
 		return errClosing
 	}
-	c.ok()
+	c.OK()
 	return nil
 }
 

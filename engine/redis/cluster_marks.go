@@ -9,6 +9,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/cluster"
 	"github.com/cachesrv/cachesrv/engine/group"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // SETSLOT MIGRATING and IMPORTING mean nothing to a slot's keys until one of them leaves, or may have been created at the other end. From then on a node that
@@ -88,34 +89,34 @@ func (c *client) open(action group.Action, peer string, slot int) error {
 		return c.alter(func() error { return n.propose(change, r.hasReplicas()) })
 	}
 	if _, err := r.state.Apply(change); err != nil {
-		return replyError("ERR " + err.Error())
+		return command.ReplyError("ERR " + err.Error())
 	}
 	to, _ := r.state.Find(peer)
 	o.Shard, o.Peer = r.shard.ID, to.ID
 	n.remark(slot, func(old cluster.Opening) bool { return old.Import == o.Import }, o)
-	c.ok()
+	c.OK()
 	return nil
 }
 
 // needsMark gives the slot on whose marks the nodes have to agree before a request may run, noSlot if there is none.
-func (c *client) needsMark(cmd *command, r *routes) int {
+func (c *client) needsMark(cmd *command.Row, r *routes) int {
 	slot, _, err := c.slotOf(cmd)
 	switch {
 	case err != nil || slot < 0 || !r.up || !r.marked.Has(slot) || c.usesShardChannels(cmd):
 		return noSlot
 	case r.of(slot) != r.shard:
-		if c.asking || cmd.flags&asking != 0 || cmd.name == "migrate" {
+		if c.asking || cmd.Flags&command.Asking != 0 || cmd.Name == "migrate" {
 			return slot
 		}
 		return noSlot // it is sent to the slot's owner
-	case cmd.name == "migrate" || len(c.keys) == 0:
+	case cmd.Name == "migrate" || len(c.Keys) == 0:
 		return slot
-	case !c.tx.TryLock(c.keys): // it comes again
+	case !c.Tx.TryLock(c.Keys): // it comes again
 		return noSlot
 	}
-	defer c.tx.Unlock()
-	for _, k := range c.keys {
-		if !c.tx.Find(c.db, k).Ok() {
+	defer c.Tx.Unlock()
+	for _, k := range c.Keys {
+		if !c.Tx.Find(c.DB, k).Ok() {
 			return slot
 		}
 	}

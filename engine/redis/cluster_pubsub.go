@@ -41,9 +41,9 @@ func (n *clusterNode) hear(text []byte) {
 	channel, payload := text[castHead:][:name], text[castHead+name:]
 	switch text[0] {
 	case castAll:
-		n.e.registry.publish(channel, payload)
+		n.e.registry.Publish(channel, payload)
 	case castShard:
-		n.e.registry.publishShard(channel, payload)
+		n.e.registry.PublishShard(channel, payload)
 	}
 }
 
@@ -66,11 +66,11 @@ func (e *Engine) leaveShardChannels(gone *core.Slots) {
 				}
 				return true
 			})
-			c.w = w
+			c.W = w
 			for _, name := range names {
 				c.unsubscribe(toShards, []byte(name))
 			}
-			c.w = nil
+			c.W = nil
 		})
 		return true
 	})

@@ -13,6 +13,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/cluster"
 	"github.com/cachesrv/cachesrv/engine/group"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // routes are made anew whenever the cluster's state changes, and never change themselves. A request for a slot in plain costs one look at a bit.
@@ -118,7 +119,7 @@ type seek struct {
 func (s *seek) open() bool { return s.comes || s.leaves != "" }
 
 // findSlot looks whether this node serves a request: nil, if it does.
-func (c *client) findSlot(cmd *command) error {
+func (c *client) findSlot(cmd *command.Row) error {
 	if c.seek.open() {
 		c.seek = seek{}
 	}
@@ -128,11 +129,11 @@ func (c *client) findSlot(cmd *command) error {
 	} else if c.asked && c.multi == nil {
 		c.asking, c.asked = false, false
 	}
-	if len(cmd.keys) > 0 || cmd == c.e.table.exec {
+	if len(cmd.Keys) > 0 || cmd == c.e.table.exec {
 		c.findKeys(cmd)
 		c.found = true
 		r := c.e.cluster.routes.Load()
-		if cmd.single == 0 || !r.plain.Has(c.keys[0].Slot()) {
+		if cmd.Single == 0 || !r.plain.Has(c.Keys[0].Slot()) {
 			if len(r.marks) > 0 {
 				if slot := c.needsMark(cmd, r); slot != noSlot {
 					c.awaitMark(slot)
@@ -155,16 +156,16 @@ func (c *client) findSlot(cmd *command) error {
 }
 
 // refuse is follower.refuse in a cluster. A node that the cluster has made the primary, and that is not yet, has its clients come again.
-func (n *clusterNode) refuse(c *client, cmd *command) error {
+func (n *clusterNode) refuse(c *client, cmd *command.Row) error {
 	r := n.routes.Load()
-	if r.leads && c.has(cmd, write) {
+	if r.leads && c.has(cmd, command.Write) {
 		return errClusterDown
 	}
 	return n.e.follower.refuse(c, cmd)
 }
 
 // findNode is findSlot for requests that need a second look.
-func (c *client) findNode(cmd *command, r *routes) error {
+func (c *client) findNode(cmd *command.Row, r *routes) error {
 	slot, many, err := c.slotOf(cmd)
 	if err != nil {
 		if first := r.of(slot); first == nil {
@@ -195,9 +196,9 @@ func (c *client) findNode(cmd *command, r *routes) error {
 	}
 	if (r.leads || c.readsReplica && !writes) && !channels { // a replica must not take a key that has left for one that never was
 		out, in := r.opened(slot, false), r.opened(slot, true)
-		leave, come := out != nil && to == r.shard, in != nil && (c.asking || cmd.flags&asking != 0)
+		leave, come := out != nil && to == r.shard, in != nil && (c.asking || cmd.Flags&command.Asking != 0)
 		switch {
-		case (out != nil || in != nil) && cmd.name == "migrate":
+		case (out != nil || in != nil) && cmd.Name == "migrate":
 			return nil
 		case (leave || come) && c.changesDatabase(cmd):
 			return errTryAgain
@@ -237,20 +238,20 @@ func (c *client) unserved(slot int, now *routes) error {
 }
 
 // changesDatabase tells whether a request, or one before it in a transaction, goes on to another database. While keys of its slot move one by one, nobody knows on which node that has them.
-func (c *client) changesDatabase(cmd *command) bool {
+func (c *client) changesDatabase(cmd *command.Row) bool {
 	if c.e.store.Databases() == 1 {
 		return false
 	}
-	return cmd.name == "move" || cmd.name == "copy" && slices.ContainsFunc(c.args[3:], func(word []byte) bool { return equalFold(word, "db") }) ||
-		c.multi != nil && slices.ContainsFunc(c.multi.requests, func(q queued) bool { return q.cmd.name == "select" || q.cmd.name == "move" || q.cmd.name == "copy" })
+	return cmd.Name == "move" || cmd.Name == "copy" && slices.ContainsFunc(c.Args[3:], func(word []byte) bool { return command.EqualFold(word, "db") }) ||
+		c.multi != nil && slices.ContainsFunc(c.multi.requests, func(q queued) bool { return q.cmd.Name == "select" || q.cmd.Name == "move" || q.cmd.Name == "copy" })
 }
 
 // usesShardChannels tells whether a request, or one of a transaction's, is about the channels of a shard, which its replicas serve too.
-func (c *client) usesShardChannels(cmd *command) bool {
+func (c *client) usesShardChannels(cmd *command.Row) bool {
 	if cmd != c.e.table.exec {
-		return cmd.flags&pubsub != 0
+		return cmd.Flags&command.PubSub != 0
 	}
-	return slices.ContainsFunc(c.multi.requests, func(q queued) bool { return q.cmd.flags&pubsub != 0 && len(q.cmd.keys) > 0 })
+	return slices.ContainsFunc(c.multi.requests, func(q queued) bool { return q.cmd.Flags&command.PubSub != 0 && len(q.cmd.Keys) > 0 })
 }
 
 // moved names the primary of a shard.
@@ -295,7 +296,7 @@ func (c *client) portOf(m *group.Member) int {
 }
 
 // slotOf is the slot of all keys of a request, or of a transaction's requests; -1 without keys. many: there are several different ones.
-func (c *client) slotOf(cmd *command) (slot int, many bool, err error) {
+func (c *client) slotOf(cmd *command.Row) (slot int, many bool, err error) {
 	slot = -1
 	var first []byte
 	add := func(name []byte, at int) bool {
@@ -318,21 +319,21 @@ func (c *client) slotOf(cmd *command) (slot int, many bool, err error) {
 					return slot, many, errCrossSlot
 				}
 			}
-			for walk := q.cmd.walkKeys(rest[:q.words]); walk.next(); {
-				if name := rest[walk.arg]; !add(name, core.Slot(name)) {
+			for walk := q.cmd.WalkKeys(rest[:q.words]); walk.Next(); {
+				if name := rest[walk.Arg]; !add(name, core.Slot(name)) {
 					return slot, many, errCrossSlot
 				}
 			}
 			rest = rest[q.words:]
 		}
-	case !cmd.hasKeys():
-		for _, name := range shardChannels(cmd, c.args) {
+	case !cmd.HasKeys():
+		for _, name := range shardChannels(cmd, c.Args) {
 			if !add(name, core.Slot(name)) {
 				return slot, many, errCrossSlot
 			}
 		}
 	default:
-		for _, k := range c.keys {
+		for _, k := range c.Keys {
 			if !add(k.Name, k.Slot()) {
 				return slot, many, errCrossSlot
 			}
@@ -342,11 +343,11 @@ func (c *client) slotOf(cmd *command) (slot int, many bool, err error) {
 }
 
 // shardChannels are the channels of a request whose slot says which node serves them.
-func shardChannels(cmd *command, args [][]byte) [][]byte {
+func shardChannels(cmd *command.Row, args [][]byte) [][]byte {
 	switch {
-	case len(cmd.keys) == 0 || cmd.hasKeys():
+	case len(cmd.Keys) == 0 || cmd.HasKeys():
 		return nil
-	case cmd.flags&listener == 0: // SPUBLISH, CLUSTERSCAN
+	case cmd.Flags&command.Listener == 0: // SPUBLISH, CLUSTERSCAN
 		return args[1:2]
 	}
 	return args[1:]
@@ -360,7 +361,7 @@ func (c *client) seekKeys(keys []core.Key) error {
 	}
 	here, missing := false, false
 	for _, k := range keys {
-		if c.tx.Find(c.db, k).Ok() {
+		if c.Tx.Find(c.DB, k).Ok() {
 			here = true
 		} else {
 			missing = true
@@ -381,12 +382,12 @@ func (c *client) seekKeys(keys []core.Key) error {
 
 // What scripts are told in place of a redirection.
 var (
-	errScriptKey      error = replyError("ERR Script attempted to access a non local key in a cluster node")
-	errScriptSlots    error = replyError("ERR Script attempted to access keys that do not hash to the same slot")
-	errScriptUnserved error = replyError("ERR Script attempted to access a slot not served")
-	errScriptNoNodes  error = replyError("ERR Script attempted to execute a command while the cluster is down")
-	errNoClusterFlag  error = replyError("ERR Can not run script on cluster, 'no-cluster' flag is set.")
-	errScriptNoWrites error = replyError("ERR Script attempted to execute a write command while the cluster is down and readonly")
+	errScriptKey      error = command.ReplyError("ERR Script attempted to access a non local key in a cluster node")
+	errScriptSlots    error = command.ReplyError("ERR Script attempted to access keys that do not hash to the same slot")
+	errScriptUnserved error = command.ReplyError("ERR Script attempted to access a slot not served")
+	errScriptNoNodes  error = command.ReplyError("ERR Script attempted to execute a command while the cluster is down")
+	errNoClusterFlag  error = command.ReplyError("ERR Can not run script on cluster, 'no-cluster' flag is set.")
+	errScriptNoWrites error = command.ReplyError("ERR Script attempted to execute a write command while the cluster is down and readonly")
 )
 
 // keepTo says whether a script, called with some keys, may use those of one slot only.
@@ -398,15 +399,15 @@ func (r *runner) keepTo(keys []core.Key, one bool) {
 }
 
 // served tells whether a script's command, whose keys are locked, may use them here.
-func (r *runner) served(cmd *command) error {
+func (r *runner) served(cmd *command.Row) error {
 	a, now := r.agent, r.e.cluster.routes.Load()
-	if cmd.single > 0 && now.plain.Has(a.keys[0].Slot()) {
+	if cmd.Single > 0 && now.plain.Has(a.Keys[0].Slot()) {
 		return r.sameSlot()
 	}
 	a.routes, a.seek, a.asking, a.readsReplica = now, seek{}, r.c.asking, r.c.readsReplica
 	err := a.findNode(cmd, now)
 	if err == nil {
-		err = a.seekKeys(a.keys)
+		err = a.seekKeys(a.Keys)
 	}
 	switch {
 	case err == nil:
@@ -426,7 +427,7 @@ func (r *runner) sameSlot() error {
 	if !r.oneSlot {
 		return nil
 	}
-	for _, k := range r.agent.keys {
+	for _, k := range r.agent.Keys {
 		if r.slot < 0 {
 			r.slot = k.Slot()
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/cluster"
 	"github.com/cachesrv/cachesrv/engine/group"
 	"github.com/cachesrv/cachesrv/engine/group/member"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // followNodes takes note of whether cluster-nodes names any.
@@ -74,14 +75,14 @@ func (n *clusterNode) include(g *group.State, host string, port int) string {
 
 // sendOn has a client in cluster mode take a write to the primary; nil: the client is another one, or the request has no key. Who is in cluster mode connects to the addresses in
 // cluster-nodes; to others, such as one that always leads to the primary, come the rest.
-func (n *clusterNode) sendOn(c *client, cmd *command) error {
+func (n *clusterNode) sendOn(c *client, cmd *command.Row) error {
 	host, port, follows := n.e.follower.primary()
 	local, tcp := c.conn.Local().(*net.TCPAddr)
 	if !follows || !tcp || !n.lists(local) {
 		return nil
 	}
-	if walk := cmd.walkKeys(c.args); walk.next() {
-		return redirection("MOVED " + strconv.Itoa(core.Slot(c.args[walk.arg])) + " " + host + ":" + strconv.Itoa(port))
+	if walk := cmd.WalkKeys(c.Args); walk.Next() {
+		return redirection("MOVED " + strconv.Itoa(core.Slot(c.Args[walk.Arg])) + " " + host + ":" + strconv.Itoa(port))
 	}
 	return nil
 }

@@ -11,28 +11,29 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine/redis/acl"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
-func aclCommands() []*command {
-	const open, own = noscript | loading | stale | free, admin | noscript | loading | stale | free
+func aclCommands() []*command.Row {
+	const open, own = command.NoScript | command.Loading | command.Stale | command.Free, command.Admin | command.NoScript | command.Loading | command.Stale | command.Free
 	const users = "O(N), N being the number of users"
-	sub := func(name string, arity int, f flags, since, syntax, cost, sum string, run func(*client) error) *command {
-		return &command{name: name, arity: arity, flags: f, since: since, syntax: syntax, cost: cost, sum: sum, run: run}
+	sub := func(name string, arity int, f command.Flags, since, syntax, cost, sum string, run func(*client) error) *command.Row {
+		return &command.Row{Name: name, Arity: arity, Flags: f, Since: since, Syntax: syntax, Cost: cost, Sum: sum, Run: server(run)}
 	}
 	get := sub("getuser", 3, own, "6.0.0", "username", "O(N), N being the number of the user's rules", "Shows a user.", cmdACLGETUSER)
-	get.past = []change{{"6.2.0", "Channels."}, {"7.0.0", "Selectors; keys and channels are returned as rules instead of lists."}}
+	get.Past = []command.Change{{"6.2.0", "Channels."}, {"7.0.0", "Selectors; keys and channels are returned as rules instead of lists."}}
 	set := sub("setuser", -3, own, "6.0.0", "username [rule...]", "O(N), N being the number of rules", "Creates or modifies a user.", cmdACLSETUSER)
-	set.past = []change{{"6.2.0", "Channels."}, {"7.0.0", "Selectors, and separate read and write key permissions."}, {"9.1.0", "Databases, as in Valkey."}}
+	set.Past = []command.Change{{"6.2.0", "Channels."}, {"7.0.0", "Selectors, and separate read and write key permissions."}, {"9.1.0", "Databases, as in Valkey."}}
 	log := sub("log", -2, own, "6.0.0", `[operation:<count:int | RESET>]`, "O(N), N being the number of entries shown", "Lists recent ACL denials.", cmdACLLOG)
-	log.past = []change{{"7.2.0", "The entry ID and timestamps."}}
-	return []*command{{name: "acl", arity: -2, group: "server", since: "6.0.0", cost: "Depends on the subcommand.", sum: "Commands for users and their permissions.", subs: []*command{
+	log.Past = []command.Change{{"7.2.0", "The entry ID and timestamps."}}
+	return []*command.Row{{Name: "acl", Arity: -2, Group: "server", Since: "6.0.0", Cost: "Depends on the subcommand.", Sum: "Commands for users and their permissions.", Subs: []*command.Row{
 		sub("cat", -2, open, "6.0.0", "[category:categoryname]", "O(1)", "Lists the categories, or the commands of one.", cmdACLCAT),
 		sub("deluser", -3, own, "6.0.0", "username...", "O(N), N being the number of connections", "Deletes users.", cmdACLDELUSER),
 		sub("dryrun", -4, own, "7.0.0", "username command [arg...]", "O(N), N being the number of keys", "Checks whether a user may run a command.", cmdACLDRYRUN),
 		sub("genpass", -2, open, "6.0.0", "[bits:int]", "O(1)", "Generates a random password.", cmdACLGENPASS),
 		get,
-		sub("help", 2, loading|stale|free, "6.0.0", "", "O(1)", "Lists the subcommands.", cmdACLHELP),
+		sub("help", 2, command.Loading|command.Stale|command.Free, "6.0.0", "", "O(1)", "Lists the subcommands.", cmdACLHELP),
 		sub("list", 2, own, "6.0.0", "", users, "Lists all users in ACL file format.", cmdACLLIST),
 		sub("load", 2, own, "6.0.0", "", users, "Reloads the users from the ACL file.", cmdACLLOAD),
 		log,
@@ -45,12 +46,12 @@ func aclCommands() []*command {
 
 // errACLWords is for subcommands with too many words.
 func errACLWords(c *client) error {
-	return errorf("ERR unknown subcommand or wrong number of arguments for '%s'. Try ACL HELP.", cstr(c.args[1], 128))
+	return command.Errorf("ERR unknown subcommand or wrong number of arguments for '%s'. Try ACL HELP.", command.CString(c.Args[1], 128))
 }
 
 // ACL WHOAMI
 func cmdACLWHOAMI(c *client) error {
-	c.bulkString(c.public.user.Load().Name)
+	c.BulkString(c.public.user.Load().Name)
 	return nil
 }
 
@@ -62,25 +63,25 @@ func cmdACLUSERS(c *client) error {
 
 // bulks replies an array of strings.
 func (c *client) bulks(list []string) {
-	c.array(len(list))
+	c.Array(len(list))
 	for _, s := range list {
-		c.bulkString(s)
+		c.BulkString(s)
 	}
 }
 
 // ACL LIST
 func cmdACLLIST(c *client) error {
 	users := c.e.users.Users()
-	c.array(len(users))
+	c.Array(len(users))
 	for _, u := range users {
-		c.bulkString(u.Line())
+		c.BulkString(u.Line())
 	}
 	return nil
 }
 
 // ACL CAT [category]
 func cmdACLCAT(c *client) error {
-	switch len(c.args) {
+	switch len(c.Args) {
 	case 2:
 		c.bulks(c.e.users.Commands().Categories)
 		return nil
@@ -88,14 +89,14 @@ func cmdACLCAT(c *client) error {
 	default:
 		return errACLWords(c)
 	}
-	i := c.e.users.Commands().Category(string(c.args[2]))
+	i := c.e.users.Commands().Category(string(c.Args[2]))
 	if i < 0 {
-		return errorf("ERR Unknown category '%s'", cstr(c.args[2], 128))
+		return command.Errorf("ERR Unknown category '%s'", command.CString(c.Args[2], 128))
 	}
 	var names []string
 	for _, cmd := range c.e.table.rows {
-		if cmd.categories()&catNames[i].cat != 0 {
-			names = append(names, cmd.full)
+		if cmd.Categories()&command.CatNames[i].Cat != 0 {
+			names = append(names, cmd.Full)
 		}
 	}
 	c.bulks(names)
@@ -105,15 +106,15 @@ func cmdACLCAT(c *client) error {
 // ACL GENPASS [bits]
 func cmdACLGENPASS(c *client) error {
 	bits := int64(256)
-	switch len(c.args) {
+	switch len(c.Args) {
 	case 2:
 	case 3:
-		n, ok := resp.ParseInt(c.args[2])
+		n, ok := resp.ParseInt(c.Args[2])
 		if !ok {
-			return errNotInt
+			return command.ErrNotInt
 		}
 		if n < 1 || n > 4096 {
-			return replyError("ERR ACL GENPASS argument must be the number of bits for the output password, a positive number up to 4096")
+			return command.ReplyError("ERR ACL GENPASS argument must be the number of bits for the output password, a positive number up to 4096")
 		}
 		bits = n
 	default:
@@ -122,35 +123,35 @@ func cmdACLGENPASS(c *client) error {
 	digits := (bits + 3) / 4
 	b := make([]byte, (digits+1)/2)
 	if _, err := rand.Read(b); err != nil {
-		return errorf("ERR %v", err)
+		return command.Errorf("ERR %v", err)
 	}
-	c.bulkString(hex.EncodeToString(b)[:digits])
+	c.BulkString(hex.EncodeToString(b)[:digits])
 	return nil
 }
 
 // ACL GETUSER username
 func cmdACLGETUSER(c *client) error {
 	c.redact(2)
-	a := c.e.users.Find(c.args[2])
+	a := c.e.users.Find(c.Args[2])
 	if a == nil {
-		c.null()
+		c.Null()
 		return nil
 	}
 	u := a.User()
 	flags, selectors := u.Flags(), u.Selectors()
-	c.mapping(6 + flagOf(selectors[0].Limited))
-	c.bulkString("flags")
-	c.set(len(flags))
+	c.Mapping(6 + command.FlagOf(selectors[0].Limited))
+	c.BulkString("flags")
+	c.Set(len(flags))
 	for _, f := range flags {
-		c.bulkString(f)
+		c.BulkString(f)
 	}
-	c.bulkString("passwords")
+	c.BulkString("passwords")
 	c.bulks(u.Passwords())
 	c.rules(selectors[0])
-	c.bulkString("selectors")
-	c.array(len(selectors) - 1)
+	c.BulkString("selectors")
+	c.Array(len(selectors) - 1)
 	for _, s := range selectors[1:] {
-		c.mapping(3 + flagOf(s.Limited))
+		c.Mapping(3 + command.FlagOf(s.Limited))
 		c.rules(s)
 	}
 	return nil
@@ -158,97 +159,97 @@ func cmdACLGETUSER(c *client) error {
 
 func (c *client) rules(r acl.Rules) {
 	for _, part := range [...][2]string{{"commands", r.Commands}, {"keys", r.Keys}, {"channels", r.Channels}} {
-		c.bulkString(part[0])
-		c.bulkString(part[1])
+		c.BulkString(part[0])
+		c.BulkString(part[1])
 	}
 	if r.Limited { // clients of Redis know no such part, and few users have it
-		c.bulkString("databases")
-		c.bulkString(r.Databases)
+		c.BulkString("databases")
+		c.BulkString(r.Databases)
 	}
 }
 
 // ACL SETUSER username [rule …]
 func cmdACLSETUSER(c *client) error {
-	for i := 2; i < len(c.args); i++ {
+	for i := 2; i < len(c.Args); i++ {
 		c.redact(i)
 	}
-	name := string(c.args[2])
+	name := string(c.Args[2])
 	if !acl.ValidName(name) {
-		return replyError("ERR Usernames can't contain spaces or null characters")
+		return command.ReplyError("ERR Usernames can't contain spaces or null characters")
 	}
-	a, old, now, err := c.e.users.Set(name, c.args[3:])
+	a, old, now, err := c.e.users.Set(name, c.Args[3:])
 	var rule *acl.RuleError
 	switch {
 	case errors.As(err, &rule):
-		return errorf("ERR Error in ACL SETUSER modifier '%s': %v", cstr([]byte(rule.Rule), len(rule.Rule)), rule.Why)
+		return command.Errorf("ERR Error in ACL SETUSER modifier '%s': %v", command.CString([]byte(rule.Rule), len(rule.Rule)), rule.Why)
 	case err != nil:
-		return errorf("ERR %v", err)
+		return command.Errorf("ERR %v", err)
 	}
 	c.userChanged(a, old, now)
-	c.ok()
+	c.OK()
 	return nil
 }
 
 // ACL DELUSER username [username …]
 func cmdACLDELUSER(c *client) error {
-	for i := 2; i < len(c.args); i++ {
+	for i := 2; i < len(c.Args); i++ {
 		c.redact(i)
 	}
-	for _, name := range c.args[2:] {
+	for _, name := range c.Args[2:] {
 		if string(name) == acl.DefaultName {
-			return replyError("ERR The 'default' user cannot be removed")
+			return command.ReplyError("ERR The 'default' user cannot be removed")
 		}
 	}
 	var ended []*acl.Account
-	for _, name := range c.args[2:] {
+	for _, name := range c.Args[2:] {
 		if a := c.e.users.Delete(string(name)); a != nil {
 			ended = append(ended, a)
 		}
 	}
 	c.endSessions(ended...)
-	c.integer(int64(len(ended)))
+	c.Integer(int64(len(ended)))
 	return nil
 }
 
 // ACL DRYRUN username command [arg …]
 func cmdACLDRYRUN(c *client) error {
-	a := c.e.users.Find(c.args[2])
+	a := c.e.users.Find(c.Args[2])
 	if a == nil {
-		return errorf("ERR User '%s' not found", cstr(c.args[2], len(c.args[2])))
+		return command.Errorf("ERR User '%s' not found", command.CString(c.Args[2], len(c.Args[2])))
 	}
-	args := c.args[3:]
+	args := c.Args[3:]
 	cmd := c.e.table.resolve(args)
 	if cmd == nil {
-		return errorf("ERR Command '%s' not found", cstr(args[0], len(args[0])))
+		return command.Errorf("ERR Command '%s' not found", command.CString(args[0], len(args[0])))
 	}
-	if !cmd.arityOK(len(args)) {
-		return errArity(cmd)
+	if !cmd.ArityOK(len(args)) {
+		return command.ErrArity(cmd)
 	}
 	u := a.User()
 	r := c.claim(u, cmd, args, nil, nil)
 	switch reason, at := u.Check(&r); reason {
 	case acl.Allowed:
-		c.ok()
+		c.OK()
 	case acl.DeniedCommand:
-		c.bulkString(refusal(reason, u, cmd))
+		c.BulkString(refusal(reason, u, cmd))
 	case acl.DeniedDatabase:
-		c.bulkString("User " + u.Name + " has no permissions to access database " + cstr(args[at], len(args[at])))
+		c.BulkString("User " + u.Name + " has no permissions to access database " + command.CString(args[at], len(args[at])))
 	default:
-		c.bulkString("User " + u.Name + " has no permissions to access the '" + cstr(args[at], len(args[at])) + "' " + reason.String())
+		c.BulkString("User " + u.Name + " has no permissions to access the '" + command.CString(args[at], len(args[at])) + "' " + reason.String())
 	}
 	return nil
 }
 
 // resolve finds the row of a command line, subcommands included; nil if there is none.
-func (t *table) resolve(args [][]byte) *command {
+func (t *table) resolve(args [][]byte) *command.Row {
 	cmd := t.find(args[0])
-	if cmd != nil && len(cmd.subs) > 0 && len(args) > 1 {
-		return cmd.sub(args[1])
+	if cmd != nil && len(cmd.Subs) > 0 && len(args) > 1 {
+		return cmd.Sub(args[1])
 	}
 	return cmd
 }
 
-var errNoACLFile error = replyError("ERR This Redis instance is not configured to use an ACL file. You may want to specify users via the ACL SETUSER command and then issue a CONFIG REWRITE (assuming you have a Redis configuration file set) in order to store users in the Redis configuration.")
+var errNoACLFile error = command.ReplyError("ERR This Redis instance is not configured to use an ACL file. You may want to specify users via the ACL SETUSER command and then issue a CONFIG REWRITE (assuming you have a Redis configuration file set) in order to store users in the Redis configuration.")
 
 // ACL LOAD
 func cmdACLLOAD(c *client) error {
@@ -258,11 +259,11 @@ func cmdACLLOAD(c *client) error {
 	}
 	ended, before, after, err := c.e.users.Load(path)
 	if err != nil {
-		return errorf("ERR %v", err)
+		return command.Errorf("ERR %v", err)
 	}
 	c.userChanged(c.e.users.Default, before, after)
 	c.endSessions(ended...)
-	c.ok()
+	c.OK()
 	return nil
 }
 
@@ -274,26 +275,26 @@ func cmdACLSAVE(c *client) error {
 	}
 	if err := c.e.users.Save(path); err != nil {
 		c.e.log.Warn("ACL SAVE failed", "error", err)
-		return replyError("ERR There was an error trying to save the ACLs. Please check the server logs for more information")
+		return command.ReplyError("ERR There was an error trying to save the ACLs. Please check the server logs for more information")
 	}
-	c.ok()
+	c.OK()
 	return nil
 }
 
 // ACL LOG [count | RESET]
 func cmdACLLOG(c *client) error {
 	count := int64(10)
-	switch len(c.args) {
+	switch len(c.Args) {
 	case 2:
 	case 3:
-		if equalFold(c.args[2], "reset") {
+		if command.EqualFold(c.Args[2], "reset") {
 			c.e.denials.Reset()
-			c.ok()
+			c.OK()
 			return nil
 		}
-		n, ok := resp.ParseInt(c.args[2])
+		n, ok := resp.ParseInt(c.Args[2])
 		if !ok {
-			return errNotInt
+			return command.ErrNotInt
 		}
 		count = n
 	default:
@@ -301,7 +302,7 @@ func cmdACLLOG(c *client) error {
 	}
 	entries := c.e.denials.Latest(count)
 	now := time.Now()
-	c.array(len(entries))
+	c.Array(len(entries))
 	for i := range entries {
 		c.denial(&entries[i], now)
 	}
@@ -309,28 +310,28 @@ func cmdACLLOG(c *client) error {
 }
 
 func (c *client) denial(e *acl.Entry, now time.Time) {
-	c.mapping(10)
-	c.bulkString("count")
-	c.integer(e.Count)
+	c.Mapping(10)
+	c.BulkString("count")
+	c.Integer(e.Count)
 	for _, part := range [...][2]string{{"reason", e.Reason.String()}, {"context", e.Context.String()}, {"object", e.Object}, {"username", e.Username}} {
-		c.bulkString(part[0])
-		c.bulkString(part[1])
+		c.BulkString(part[0])
+		c.BulkString(part[1])
 	}
-	c.bulkString("age-seconds")
-	c.double(math.Max(float64(now.Sub(e.Updated).Milliseconds())/1000, 0))
-	c.bulkString("client-info")
-	c.bulkString(e.Client)
-	c.bulkString("entry-id")
-	c.integer(e.ID)
-	c.bulkString("timestamp-created")
-	c.integer(e.Created.UnixMilli())
-	c.bulkString("timestamp-last-updated")
-	c.integer(e.Updated.UnixMilli())
+	c.BulkString("age-seconds")
+	c.Double(math.Max(float64(now.Sub(e.Updated).Milliseconds())/1000, 0))
+	c.BulkString("client-info")
+	c.BulkString(e.Client)
+	c.BulkString("entry-id")
+	c.Integer(e.ID)
+	c.BulkString("timestamp-created")
+	c.Integer(e.Created.UnixMilli())
+	c.BulkString("timestamp-last-updated")
+	c.Integer(e.Updated.UnixMilli())
 }
 
 // ACL HELP
 func cmdACLHELP(c *client) error {
-	c.help(strings.Split(`CAT [<category>]
+	c.Help(strings.Split(`CAT [<category>]
     List the categories, or the commands in one category.
 DELUSER <username> [<username> ...]
     Delete users and close their connections.

@@ -38,8 +38,8 @@ func TestSetbitDirty(t *testing.T) {
 		dirty       int
 	}{{"8", "0", 1}, {"8", "0", 0}, {"9", "1", 1}, {"9", "1", 0}, {"9", "0", 1}, {"100", "0", 1}, {"100", "0", 0}} {
 		c.do("setbit", "k", step.offset, step.bit)
-		if c.dirty != step.dirty {
-			t.Errorf("SETBIT %s %s: %d changes, want %d", step.offset, step.bit, c.dirty, step.dirty)
+		if c.Dirty != step.dirty {
+			t.Errorf("SETBIT %s %s: %d changes, want %d", step.offset, step.bit, c.Dirty, step.dirty)
 		}
 	}
 }

@@ -75,7 +75,7 @@ func TestBitopAgainstModel(t *testing.T) {
 		want := combine(op, sources)
 		c.want(":"+strconv.Itoa(len(want))+"\r\n", line...)
 		if want == "" {
-			if changed := c.dirty == 1; changed != (was != "$-1\r\n") {
+			if changed := c.Dirty == 1; changed != (was != "$-1\r\n") {
 				t.Fatalf("step %d, %q: an empty result counts as a change: %v", step, line, changed)
 			}
 			delete(model, name)

@@ -5,23 +5,26 @@ package redis
 import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/insight"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-func cachesrvCommands() []*command {
-	return []*command{{name: "cachesrv", arity: -2, group: "server", since: "7.2.0", cost: "Depends on the subcommand.", sum: "Commands specific to cachesrv.", subs: []*command{
-		{name: "top", arity: -2, flags: admin | noscript | noMulti | loading | stale, run: cmdCACHESRVTOP, since: "7.2.0",
-			syntax: `[section:<PREFIXES | BIGKEYS | HOTKEYS | TYPES>] ["COUNT" count:int]`, cost: "O(N) with up to 16,384 keys, else O(1)",
-			tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
-			sum:  "Reports memory by prefix and type, the largest keys and the hottest keys."},
-		{name: "advise", arity: 2, flags: admin | noscript | loading | stale | free, run: cmdCACHESRVADVISE, since: "7.2.0", cost: "O(1)",
-			tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
-			sum:  "Estimates the hit rate with half and double the memory, and with other policies."},
-		{name: "help", arity: 2, flags: loading | stale | free, since: "7.2.0", cost: "O(1)", sum: "Lists the subcommands.", run: cmdCACHESRVHELP},
+func cachesrvCommands() []*command.Row {
+	return []*command.Row{{Name: "cachesrv", Arity: -2, Group: "server", Since: "7.2.0", Cost: "Depends on the subcommand.", Sum: "Commands specific to cachesrv.", Subs: []*command.Row{
+		{Name: "top", Arity: -2, Flags: command.Admin | command.NoScript | command.NoMulti | command.Loading | command.Stale, Run: server(cmdCACHESRVTOP), Since: "7.2.0",
+			Syntax: `[section:<PREFIXES | BIGKEYS | HOTKEYS | TYPES>] ["COUNT" count:int]`, Cost: "O(N) with up to 16,384 keys, else O(1)",
+			Tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
+			Sum:  "Reports memory by prefix and type, the largest keys and the hottest keys."},
+		{Name: "advise", Arity: 2, Flags: command.Admin | command.NoScript | command.Loading | command.Stale | command.Free, Run: server(cmdCACHESRVADVISE), Since: "7.2.0", Cost: "O(1)",
+			Tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
+			Sum:  "Estimates the hit rate with half and double the memory, and with other policies."},
+		{Name: "help", Arity: 2, Flags: command.Loading | command.Stale | command.Free, Since: "7.2.0", Cost: "O(1)", Sum: "Lists the subcommands.", Run: server(cmdCACHESRVHELP)},
 	}}}
 }
 
 // keyNames is how reports on keys call things.
-var keyNames = insight.Names{Databases: true, Type: func(t core.Type) string { return types[t].name }}
+func (e *Engine) keyNames() insight.Names {
+	return insight.Names{Databases: true, Type: func(t core.Type) string { return e.table.types.Of(t).Name }}
+}
 
 // topCount is how many lines of each section there are, unless more or fewer are asked for; topMost is as many as are known.
 const (
@@ -32,43 +35,43 @@ const (
 // CACHESRV TOP [PREFIXES|BIGKEYS|HOTKEYS|TYPES] [COUNT count]
 func cmdCACHESRVTOP(c *client) error {
 	wanted, count := []insight.Section{insight.Prefixes, insight.BigKeys, insight.HotKeys, insight.Types}, int64(topCount)
-	s := scanner{args: c.args[2:]}
-	for s.more() {
-		if v, ok := s.option("count"); ok {
-			if count = s.integer(v, errNotInt); s.err == nil && count < 1 {
-				s.fail(errSyntax)
+	s := command.Scanner{Args: c.Args[2:]}
+	for s.More() {
+		if v, ok := s.Option("count"); ok {
+			if count = s.Integer(v, command.ErrNotInt); s.Err == nil && count < 1 {
+				s.Fail(command.ErrSyntax)
 			}
 			continue
 		}
 		found := false
 		for i, name := range insight.Sections {
-			if name != "" && s.word(name) {
+			if name != "" && s.Word(name) {
 				wanted, found = []insight.Section{insight.Section(i)}, true
 				break
 			}
 		}
 		if !found {
-			return errSyntax
+			return command.ErrSyntax
 		}
 	}
-	if s.err != nil {
-		return s.err
+	if s.Err != nil {
+		return s.Err
 	}
-	c.report(c.e.insight.Top(c.tx, wanted, int(min(count, topMost)), keyNames))
+	c.report(c.e.insight.Top(c.Tx, wanted, int(min(count, topMost)), c.e.keyNames()))
 	return nil
 }
 
 // report replies a text for each line, those that are about others behind a #.
 func (c *client) report(lines []insight.Line) {
-	c.array(len(lines))
+	c.Array(len(lines))
 	for i := range lines {
 		switch l := &lines[i]; {
 		case !l.About:
-			c.bulkString(l.Figures + l.Name)
+			c.BulkString(l.Figures + l.Name)
 		case l.Section == insight.NoSection:
-			c.bulkString("# " + l.Figures)
+			c.BulkString("# " + l.Figures)
 		default:
-			c.bulkString("# " + insight.Sections[l.Section] + ": " + l.Figures)
+			c.BulkString("# " + insight.Sections[l.Section] + ": " + l.Figures)
 		}
 	}
 }
@@ -81,7 +84,7 @@ func cmdCACHESRVADVISE(c *client) error {
 
 // CACHESRV HELP
 func cmdCACHESRVHELP(c *client) error {
-	c.help(
+	c.Help(
 		"ADVISE", "    Estimate the hit rate with half and double the memory, and with other policies.",
 		"TOP [PREFIXES|BIGKEYS|HOTKEYS|TYPES] [COUNT <count>]", "    Report memory use and hot keys, <count> lines per section (default: 10). A line with # describes",
 		"    the section's source data. In other lines the name comes last and extends to the end of the line.")

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 func TestCachesrvTop(t *testing.T) {
@@ -33,9 +34,9 @@ func TestCachesrvTop(t *testing.T) {
 		t.Errorf("%s", got)
 	}
 	for _, bad := range []string{"top nosuch", "top count", "top count 0", "top prefixes 5"} {
-		c.want("-"+errSyntax.Error()+"\r\n", append([]string{"cachesrv"}, strings.Fields(bad)...)...)
+		c.want("-"+command.ErrSyntax.Error()+"\r\n", append([]string{"cachesrv"}, strings.Fields(bad)...)...)
 	}
-	c.want("-"+errNotInt.Error()+"\r\n", "cachesrv", "top", "count", "x")
+	c.want("-"+command.ErrNotInt.Error()+"\r\n", "cachesrv", "top", "count", "x")
 	if got := c.do("cachesrv", "advise"); !strings.HasPrefix(got, "*1\r\n") {
 		t.Errorf("%s", got)
 	}

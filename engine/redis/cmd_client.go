@@ -7,39 +7,40 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
-func clientCommands() []*command {
-	const plain = noscript | loading | stale | free
-	const kill = plain | admin
-	sub := func(name string, arity int, f flags, since, syntax, sum string, run func(*client) error) *command {
-		return &command{name: name, arity: arity, flags: f, cats: catConnection, since: since, syntax: syntax, cost: "O(1)", sum: sum, run: run}
+func clientCommands() []*command.Row {
+	const plain = command.NoScript | command.Loading | command.Stale | command.Free
+	const kill = plain | command.Admin
+	sub := func(name string, arity int, f command.Flags, since, syntax, sum string, run func(*client) error) *command.Row {
+		return &command.Row{Name: name, Arity: arity, Flags: f, Cats: command.CatConnection, Since: since, Syntax: syntax, Cost: "O(1)", Sum: sum, Run: server(run)}
 	}
 	list := sub("list", -2, kill, "2.4.0", `["TYPE" normal_master_replica_pubsub:<NORMAL | MASTER | REPLICA | PUBSUB>]^5.0.0 ["ID" id:{client-id:int...}]^6.2.0 `+
 		`["USER" username]^8.1.0 ["ADDR" ip:port]^8.1.0 ["LADDR" ip:port]^8.1.0 ["SKIPME" yes/no]^8.1.0 ["MAXAGE" maxage:int]^8.1.0 `+strings.Join(laterFilters(), " "),
 		"Lists the connections, one per line.", cmdCLIENTLIST)
-	list.tips, list.cost = []string{"nondeterministic_output"}, "O(N), N being the number of connections"
-	list.past = []change{{"2.8.12", "The field `id`."}, {"5.0.0", "The filter `TYPE`."}, {"6.0.0", "The field `user`."},
+	list.Tips, list.Cost = []string{"nondeterministic_output"}, "O(N), N being the number of connections"
+	list.Past = []command.Change{{"2.8.12", "The field `id`."}, {"5.0.0", "The filter `TYPE`."}, {"6.0.0", "The field `user`."},
 		{"6.2.0", "The fields `argv-mem`, `tot-mem`, `laddr` and `redir`, and the filter `ID`."},
 		{"7.0.0", "The fields `resp`, `multi-mem`, `rbs` and `rbp`."}, {"7.0.3", "The field `ssub`."}, {"7.2.0", "The fields `lib-name` and `lib-ver`."},
 		{"8.1.0", "The filters `USER`, `ADDR`, `LADDR`, `SKIPME` and `MAXAGE`, as in Valkey."}, {"9.0.0", "All other filters, as in Valkey."}}
 	info := sub("info", 2, plain, "6.2.0", "", "Returns information about the current connection.", cmdCLIENTINFO)
-	info.tips = []string{"nondeterministic_output"}
+	info.Tips = []string{"nondeterministic_output"}
 	end := sub("kill", -3, kill, "2.4.0", `filter:<ip:port!2.8.12 | new-format:<["ID" client-id:int]^2.8.12 | `+
 		`["TYPE" normal_master_slave_pubsub:<NORMAL | MASTER^3.2.0 | SLAVE | REPLICA^5.0.0 | PUBSUB>]^2.8.12 | ["USER" username] | `+
 		`["ADDR" ip:port] | ["LADDR" ip:port]^6.2.0 | ["SKIPME" yes/no] | ["MAXAGE" maxage:int]^7.4.0 | `+strings.Join(laterFilters(), " | ")+`>...>`, "Closes connections.", cmdCLIENTKILL)
-	end.cost = "O(N), N being the number of connections"
-	end.past = []change{{"2.8.12", "Filters."}, {"2.8.12", "`ID`."}, {"3.2.0", "`TYPE` `master`."}, {"5.0.0", "`TYPE` `replica`, of which `slave` is the old name."}, {"6.2.0", "`LADDR`."}, {"7.4.0", "`MAXAGE`."},
+	end.Cost = "O(N), N being the number of connections"
+	end.Past = []command.Change{{"2.8.12", "Filters."}, {"2.8.12", "`ID`."}, {"3.2.0", "`TYPE` `master`."}, {"5.0.0", "`TYPE` `replica`, of which `slave` is the old name."}, {"6.2.0", "`LADDR`."}, {"7.4.0", "`MAXAGE`."},
 		{"8.1.0", "Multiple IDs after `ID`, as in Valkey."}, {"9.0.0", "All other filters, as in Valkey."}}
-	pause := sub("pause", -3, kill&^free, "2.9.50", "timeout:int [mode:<WRITE | ALL>]^6.2.0", "Pauses client commands for a given time.", cmdCLIENTPAUSE)
-	pause.past = []change{{"6.2.0", "`WRITE` and `ALL`."}}
+	pause := sub("pause", -3, kill&^command.Free, "2.9.50", "timeout:int [mode:<WRITE | ALL>]^6.2.0", "Pauses client commands for a given time.", cmdCLIENTPAUSE)
+	pause.Past = []command.Change{{"6.2.0", "`WRITE` and `ALL`."}}
 	unpause := sub("unpause", 2, kill, "6.2.0", "", "Resumes clients paused by CLIENT PAUSE.", cmdCLIENTUNPAUSE)
-	unpause.cost = "O(N), N being the number of paused clients"
+	unpause.Cost = "O(N), N being the number of paused clients"
 	setinfo := sub("setinfo", 4, plain, "7.2.0", `attr:<"LIB-NAME" libname | "LIB-VER" libver>`, "Sets the name or version of the client library.", cmdCLIENTSETINFO)
-	setinfo.tips = []string{"request_policy:all_nodes", "response_policy:all_succeeded"}
-	return []*command{{name: "client", arity: -2, group: "connection", since: "2.4.0", cost: "Depends on the subcommand.", sum: "Commands for connections.", subs: append(trackingSubcommands(),
-		sub("capa", -3, plain|allowBusy, "8.0.0", "capability...", "Declares client capabilities: with `redirect`, a replica redirects the client to the primary; as in Valkey.", cmdCLIENTCAPA),
+	setinfo.Tips = []string{"request_policy:all_nodes", "response_policy:all_succeeded"}
+	return []*command.Row{{Name: "client", Arity: -2, Group: "connection", Since: "2.4.0", Cost: "Depends on the subcommand.", Sum: "Commands for connections.", Subs: append(trackingSubcommands(),
+		sub("capa", -3, plain|command.AllowBusy, "8.0.0", "capability...", "Declares client capabilities: with `redirect`, a replica redirects the client to the primary; as in Valkey.", cmdCLIENTCAPA),
 		sub("import-source", 3, plain, "8.1.0", "enabled:<ON | OFF>", "Makes expired keys visible to the connection while `import-mode` is on; as in Valkey.", cmdCLIENTIMPORTSOURCE),
 		sub("getname", 2, plain, "2.6.9", "", "Returns the connection's name.", cmdCLIENTGETNAME),
 		sub("id", 2, plain, "5.0.0", "", "Returns the connection's ID.", cmdCLIENTID),
@@ -51,7 +52,7 @@ func clientCommands() []*command {
 		sub("setname", 3, plain, "2.6.9", "connection-name", "Sets the connection's name.", cmdCLIENTSETNAME),
 		unblockRow(),
 		pause, unpause,
-		sub("help", 2, loading|stale|free, "5.0.0", "", "Lists the subcommands.", cmdCLIENTHELP),
+		sub("help", 2, command.Loading|command.Stale|command.Free, "5.0.0", "", "Lists the subcommands.", cmdCLIENTHELP),
 	)}}
 }
 
@@ -68,64 +69,64 @@ func laterFilters() (list []string) {
 
 // CLIENT ID
 func cmdCLIENTID(c *client) error {
-	c.integer(int64(c.conn.ID))
+	c.Integer(int64(c.conn.ID))
 	return nil
 }
 
 // CLIENT GETNAME
 func cmdCLIENTGETNAME(c *client) error {
 	if name := text(&c.public.name); name != "" {
-		c.bulkString(name)
+		c.BulkString(name)
 	} else {
-		c.null()
+		c.Null()
 	}
 	return nil
 }
 
 // CLIENT SETNAME connection-name
 func cmdCLIENTSETNAME(c *client) error {
-	if !plainName(c.args[2]) {
+	if !plainName(c.Args[2]) {
 		return errClientName
 	}
-	setText(&c.public.name, c.args[2])
-	c.ok()
+	setText(&c.public.name, c.Args[2])
+	c.OK()
 	return nil
 }
 
 // CLIENT SETINFO LIB-NAME libname | LIB-VER libver
 func cmdCLIENTSETINFO(c *client) error {
-	attr, value := c.args[2], c.args[3]
+	attr, value := c.Args[2], c.Args[3]
 	field := &c.public.lib
 	switch {
-	case equalFold(attr, "lib-name"):
-	case equalFold(attr, "lib-ver"):
+	case command.EqualFold(attr, "lib-name"):
+	case command.EqualFold(attr, "lib-ver"):
 		field = &c.public.libVersion
 	default:
-		return errorf("ERR Unrecognized option '%s'", cstr(attr, len(attr)))
+		return command.Errorf("ERR Unrecognized option '%s'", command.CString(attr, len(attr)))
 	}
 	if !plainName(value) {
-		return errorf("ERR %s cannot contain spaces, newlines or special characters.", cstr(attr, len(attr)))
+		return command.Errorf("ERR %s cannot contain spaces, newlines or special characters.", command.CString(attr, len(attr)))
 	}
 	setText(field, value)
-	c.ok()
+	c.OK()
 	return nil
 }
 
 // onOff reads ON or OFF.
 func onOff(b []byte) (on, ok bool) {
-	on = equalFold(b, "on")
-	return on, on || equalFold(b, "off")
+	on = command.EqualFold(b, "on")
+	return on, on || command.EqualFold(b, "off")
 }
 
 // turn is a subcommand with ON or OFF: it sets the client's own flag, and the bit that CLIENT LIST reads.
 func (c *client) turn(own *bool, public uint32) error {
-	on, ok := onOff(c.args[2])
+	on, ok := onOff(c.Args[2])
 	if !ok {
-		return errSyntax
+		return command.ErrSyntax
 	}
 	*own = on
 	c.setBit(public, on)
-	c.ok()
+	c.OK()
 	return nil
 }
 
@@ -137,57 +138,57 @@ func cmdCLIENTNOTOUCH(c *client) error { return c.turn(&c.noTouch, bitNoTouch) }
 
 // CLIENT REPLY ON | OFF | SKIP
 func cmdCLIENTREPLY(c *client) error {
-	switch mode := c.args[2]; {
-	case equalFold(mode, "on"):
+	switch mode := c.Args[2]; {
+	case command.EqualFold(mode, "on"):
 		c.replyOff, c.skip = false, false
-		c.ok()
-	case equalFold(mode, "off"):
+		c.OK()
+	case command.EqualFold(mode, "off"):
 		c.replyOff = true
-	case equalFold(mode, "skip"):
+	case command.EqualFold(mode, "skip"):
 		c.skipNext = !c.replyOff
 	default:
-		return errSyntax
+		return command.ErrSyntax
 	}
 	return nil
 }
 
 // CLIENT PAUSE timeout [WRITE | ALL]
 func cmdCLIENTPAUSE(c *client) error {
-	all := len(c.args) == 3 || equalFold(c.args[3], "all")
+	all := len(c.Args) == 3 || command.EqualFold(c.Args[3], "all")
 	switch {
-	case len(c.args) > 4:
+	case len(c.Args) > 4:
 		return errSubSyntax(c)
-	case !all && !equalFold(c.args[3], "write"):
-		return replyError("ERR CLIENT PAUSE mode must be WRITE or ALL")
+	case !all && !command.EqualFold(c.Args[3], "write"):
+		return command.ReplyError("ERR CLIENT PAUSE mode must be WRITE or ALL")
 	}
-	ms, ok := resp.ParseInt(c.args[2])
+	ms, ok := resp.ParseInt(c.Args[2])
 	switch {
 	case !ok:
-		return replyError("ERR timeout is not an integer or out of range")
+		return command.ReplyError("ERR timeout is not an integer or out of range")
 	case ms < 0:
-		return replyError("ERR timeout is negative")
+		return command.ReplyError("ERR timeout is negative")
 	case ms > math.MaxInt64-time.Now().UnixMilli():
-		return replyError("ERR timeout is out of range")
+		return command.ReplyError("ERR timeout is out of range")
 	}
 	if c.e.scripts.busy.Load() > 0 {
 		return errHeld
 	}
-	c.e.pauseClients(milliseconds(ms), all)
-	c.tx.Exclusive(func() {}) // the changes under way come before the reply, and no others after it
-	c.ok()
+	c.e.pauseClients(command.Milliseconds(ms), all)
+	c.Tx.Exclusive(func() {}) // the changes under way come before the reply, and no others after it
+	c.OK()
 	return nil
 }
 
 // CLIENT UNPAUSE
 func cmdCLIENTUNPAUSE(c *client) error {
 	c.e.unpause()
-	c.ok()
+	c.OK()
 	return nil
 }
 
 // CLIENT HELP
 func cmdCLIENTHELP(c *client) error {
-	c.help(
+	c.Help(
 		"CAPA <option> [options...]", "    Declare a client capability. REDIRECT: the client follows -REDIRECT from a replica to the primary.",
 		"IMPORT-SOURCE (ON|OFF)", "    Make expired keys visible to this connection while import-mode is on.",
 		"CACHING (YES|NO)", "    Enable or disable tracking of the next command's keys in the OPTIN and OPTOUT modes.",

@@ -2,18 +2,20 @@
 
 package redis
 
+import "github.com/cachesrv/cachesrv/engine/redis/internal/command"
+
 // capaLetters are what stands for each ability in CLIENT LIST.
 const capaLetters = "r"
 
 // CLIENT CAPA capability [capability …]
 func cmdCLIENTCAPA(c *client) error {
-	for _, word := range c.args[2:] { // clients may know more than the server
-		if equalFold(word, "redirect") {
+	for _, word := range c.Args[2:] { // clients may know more than the server
+		if command.EqualFold(word, "redirect") {
 			c.redirects = true
 			c.setBit(bitRedirects, true)
 		}
 	}
-	c.ok()
+	c.OK()
 	return nil
 }
 
@@ -28,7 +30,7 @@ func (c *client) capa() string {
 // CLIENT IMPORT-SOURCE ON | OFF
 func cmdCLIENTIMPORTSOURCE(c *client) error {
 	if !c.e.settings.Bool("import-mode") {
-		return replyError("ERR Server is not in import mode")
+		return command.ReplyError("ERR Server is not in import mode")
 	}
 	return c.turn(&c.imports, bitImporting)
 }

@@ -13,32 +13,33 @@ import (
 	"github.com/cachesrv/cachesrv/engine/cluster"
 	"github.com/cachesrv/cachesrv/engine/group"
 	"github.com/cachesrv/cachesrv/engine/group/member"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
 var (
-	errJoining      error = replyError("ERR This node is not in a cluster: it is joining one, or was removed with CLUSTER FORGET")
-	errBadSlot      error = replyError("ERR Invalid or out of range slot")
-	errOnlyMasters  error = replyError("ERR Please use SETSLOT only with masters.")
-	errReplicaSlots error = replyError("ERR This node is a replica: assign slots to its master")
-	errSetslot      error = replyError("ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP")
-	errSelfReplica  error = replyError("ERR Can't replicate myself")
-	errOfReplica    error = replyError("ERR I can only replicate a master, not a replica.")
-	errNotEmpty     error = replyError("ERR To set a master the node must be empty and without assigned slots.")
-	errForgetSelf   error = replyError("ERR I tried hard but I can't forget myself...")
-	errForgetMaster error = replyError("ERR Can't forget my master!")
-	errResetKeys    error = replyError("ERR CLUSTER RESET can't be called with master nodes containing keys")
-	errFlushSlots   error = replyError("ERR DB must be empty to perform CLUSTER FLUSHSLOTS.")
-	errToReplica    error = replyError("ERR You should send CLUSTER FAILOVER to a replica")
-	errNoTimeout    error = replyError("ERR Missing timeout value")
-	errClusterTx    error = replyError("ERR This CLUSTER subcommand waits for other nodes, and cannot be part of a transaction with data")
+	errJoining      error = command.ReplyError("ERR This node is not in a cluster: it is joining one, or was removed with CLUSTER FORGET")
+	errBadSlot      error = command.ReplyError("ERR Invalid or out of range slot")
+	errOnlyMasters  error = command.ReplyError("ERR Please use SETSLOT only with masters.")
+	errReplicaSlots error = command.ReplyError("ERR This node is a replica: assign slots to its master")
+	errSetslot      error = command.ReplyError("ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP")
+	errSelfReplica  error = command.ReplyError("ERR Can't replicate myself")
+	errOfReplica    error = command.ReplyError("ERR I can only replicate a master, not a replica.")
+	errNotEmpty     error = command.ReplyError("ERR To set a master the node must be empty and without assigned slots.")
+	errForgetSelf   error = command.ReplyError("ERR I tried hard but I can't forget myself...")
+	errForgetMaster error = command.ReplyError("ERR Can't forget my master!")
+	errResetKeys    error = command.ReplyError("ERR CLUSTER RESET can't be called with master nodes containing keys")
+	errFlushSlots   error = command.ReplyError("ERR DB must be empty to perform CLUSTER FLUSHSLOTS.")
+	errToReplica    error = command.ReplyError("ERR You should send CLUSTER FAILOVER to a replica")
+	errNoTimeout    error = command.ReplyError("ERR Missing timeout value")
+	errClusterTx    error = command.ReplyError("ERR This CLUSTER subcommand waits for other nodes, and cannot be part of a transaction with data")
 )
 
 // alter has the cluster agree on a change, outside of the store: that has to be free for what follows from it.
 func (c *client) alter(f func() error) error {
 	var err error
 	run := func() { err = f() }
-	if c.entered && !c.tx.Outside(run) {
+	if c.entered && !c.Tx.Outside(run) {
 		return errClusterTx
 	}
 	if !c.entered {
@@ -46,17 +47,17 @@ func (c *client) alter(f func() error) error {
 	}
 	var already redirection
 	if err == nil {
-		c.ok()
+		c.OK()
 		return nil
 	}
 	if errors.As(err, &already) {
 		return err
 	}
-	var known replyError
+	var known command.ReplyError
 	if errors.As(err, &known) {
 		return known
 	}
-	return replyError("ERR " + err.Error())
+	return command.ReplyError("ERR " + err.Error())
 }
 
 // change is alter for one entry of the log about this node.
@@ -78,9 +79,9 @@ func slotNumber(word []byte) (int, error) {
 // slotWords reads slots, or pairs of first and last, each of them once.
 func (c *client) slotWords(pairs bool) (cluster.Ranges, error) {
 	var set core.Slots
-	words := c.args[2:]
+	words := c.Args[2:]
 	if pairs && len(words)%2 != 0 {
-		return nil, errArity(c.cmd)
+		return nil, command.ErrArity(c.Cmd)
 	}
 	for len(words) > 0 {
 		first, err := slotNumber(words[0])
@@ -93,14 +94,14 @@ func (c *client) slotWords(pairs bool) (cluster.Ranges, error) {
 				return nil, err
 			}
 			if last < first {
-				return nil, errorf("ERR start slot number %d is greater than end slot number %d", first, last)
+				return nil, command.Errorf("ERR start slot number %d is greater than end slot number %d", first, last)
 			}
 			words = words[1:]
 		}
 		words = words[1:]
 		for slot := first; slot <= last; slot++ {
 			if set.Has(slot) {
-				return nil, errorf("ERR Slot %d specified multiple times", slot)
+				return nil, command.Errorf("ERR Slot %d specified multiple times", slot)
 			}
 			set.Add(slot, slot)
 		}
@@ -119,7 +120,7 @@ func (c *client) giveSlots(action group.Action, pairs bool) error {
 		return errReplicaSlots
 	case action == cluster.DelSlots && (c.multi == nil || !c.multi.running): // in a transaction redis-cli --cluster fix takes a slot so, whoever has it
 		if slots = r.mayFree(slots); len(slots) == 0 {
-			c.ok()
+			c.OK()
 			return nil
 		}
 	}
@@ -156,7 +157,7 @@ func cmdCLUSTERFLUSHSLOTS(c *client) error {
 	case c.e.anyKeys():
 		return errFlushSlots
 	case !r.leads || r.shard.Empty():
-		c.ok()
+		c.OK()
 		return nil
 	}
 	return c.change(cluster.DelSlots, "", cluster.RangesOf(&r.shard.Slots), true)
@@ -164,22 +165,22 @@ func cmdCLUSTERFLUSHSLOTS(c *client) error {
 
 // setslotWords are the words of a request without TIMEOUT. ms is the timeout, 0 for no limit, -1 if none is given.
 func (c *client) setslotWords() (words [][]byte, ms int64, err error) {
-	n := len(c.args) - 2
-	if n >= 3 && equalFold(c.args[n+1], "timeout") {
+	n := len(c.Args) - 2
+	if n >= 3 && command.EqualFold(c.Args[n+1], "timeout") {
 		return nil, 0, errNoTimeout
 	}
-	if n < 4 || !equalFold(c.args[n], "timeout") {
-		return c.args, -1, nil
+	if n < 4 || !command.EqualFold(c.Args[n], "timeout") {
+		return c.Args, -1, nil
 	}
-	ms, err = c.blockTime(c.args[n+1])
-	return c.args[:n], ms, err
+	ms, err = c.BlockTime(c.Args[n+1])
+	return c.Args[:n], ms, err
 }
 
 // awaitReplicas waits, outside of the store, until every connected replica has acknowledged all changes so far. As in
 // Valkey, SETSLOT changes nothing if that takes longer than its TIMEOUT.
 func (c *client) awaitReplicas(ms int64) (err error) {
 	e := c.e
-	if ms < 0 || c.denyBlocking || len(e.replicas.online()) == 0 {
+	if ms < 0 || c.DenyBlocking || len(e.replicas.online()) == 0 {
 		return nil
 	}
 	wait := func() {
@@ -195,7 +196,7 @@ func (c *client) awaitReplicas(ms int64) (err error) {
 	}
 	if !c.entered {
 		wait()
-	} else if !c.tx.Outside(wait) {
+	} else if !c.Tx.Outside(wait) {
 		return errClusterTx
 	}
 	return err
@@ -213,8 +214,8 @@ func cmdCLUSTERSETSLOT(c *client) error {
 	r := c.e.cluster.routes.Load()
 	slot, err := slotNumber(words[2])
 	if r.shard != nil && !r.leads {
-		if err == nil && len(words) == 5 && equalFold(words[3], "node") && r.agrees(slot, string(words[4])) { // tools tell every node, and this one may have lost its last slot meanwhile
-			c.ok()
+		if err == nil && len(words) == 5 && command.EqualFold(words[3], "node") && r.agrees(slot, string(words[4])) { // tools tell every node, and this one may have lost its last slot meanwhile
+			c.OK()
 			return nil
 		}
 		return errOnlyMasters
@@ -223,10 +224,10 @@ func cmdCLUSTERSETSLOT(c *client) error {
 		return err
 	}
 	slots := cluster.Ranges{{First: slot, Last: slot}}
-	if equalFold(words[3], "stable") && len(words) == 4 {
+	if command.EqualFold(words[3], "stable") && len(words) == 4 {
 		c.e.cluster.unmark(slot)
 		if r.shard != nil && len(r.open[slot]) == 0 {
-			c.ok()
+			c.OK()
 			return nil
 		}
 		return c.change(cluster.Stable, "", slots, r.hasReplicas())
@@ -237,31 +238,31 @@ func cmdCLUSTERSETSLOT(c *client) error {
 	peer := string(words[4])
 	sh, m := r.state.Find(peer)
 	own := r.of(slot) == r.shard && r.shard != nil
-	migrating, importing := equalFold(words[3], "migrating"), equalFold(words[3], "importing")
+	migrating, importing := command.EqualFold(words[3], "migrating"), command.EqualFold(words[3], "importing")
 	switch {
-	case !migrating && !importing && !equalFold(words[3], "node"):
+	case !migrating && !importing && !command.EqualFold(words[3], "node"):
 		return errSetslot
 	case migrating && !own:
-		return errorf("ERR I'm not the owner of hash slot %d", slot)
+		return command.Errorf("ERR I'm not the owner of hash slot %d", slot)
 	case importing && own:
-		return errorf("ERR I'm already the owner of hash slot %d", slot)
+		return command.Errorf("ERR I'm already the owner of hash slot %d", slot)
 	case m == nil && (migrating || importing):
-		return errorf("ERR I don't know about node %s", peer)
+		return command.Errorf("ERR I don't know about node %s", peer)
 	case m == nil:
-		return errorf("ERR Unknown node %s", peer)
+		return command.Errorf("ERR Unknown node %s", peer)
 	case !sh.Leads(peer):
-		return replyError("ERR Target node is not a master")
+		return command.ReplyError("ERR Target node is not a master")
 	case migrating:
 		return c.open(cluster.Migrate, peer, slot)
 	case importing:
 		return c.open(cluster.Import, peer, slot)
 	case own && sh != r.shard && c.e.store.InSlot(slot) > 0:
-		return errorf("ERR Can't assign hashslot %d to a different node while I still hold keys for this hash slot.", slot)
+		return command.Errorf("ERR Can't assign hashslot %d to a different node while I still hold keys for this hash slot.", slot)
 	}
 	n := &c.e.cluster
 	if r.agrees(slot, peer) { // tools tell every node
 		n.unmark(slot)
-		c.ok()
+		c.OK()
 		return nil
 	}
 	return c.alter(func() error {
@@ -287,26 +288,26 @@ func (n *clusterNode) keepsNothing(owner *cluster.Shard, slot int) error {
 		return nil //nolint:nilerr // it does not answer, and somebody else is to have the slot
 	}
 	if a.Keys > 0 {
-		return errorf("ERR Can't assign hashslot %d to a different node while %d keys are left on the one that serves it. They may be in other databases: CLUSTER MIGRATESLOTS and valkey-cli 9 move all of them.", slot, a.Keys)
+		return command.Errorf("ERR Can't assign hashslot %d to a different node while %d keys are left on the one that serves it. They may be in other databases: CLUSTER MIGRATESLOTS and valkey-cli 9 move all of them.", slot, a.Keys)
 	}
 	return nil
 }
 
 // CLUSTER MEET ip port [cluster-bus-port]
 func cmdCLUSTERMEET(c *client) error {
-	port, ok := resp.ParseInt(c.args[3])
+	port, ok := resp.ParseInt(c.Args[3])
 	if !ok {
-		return errorf("ERR Invalid TCP base port specified: %s", c.args[3])
+		return command.Errorf("ERR Invalid TCP base port specified: %s", c.Args[3])
 	}
 	control := int64(member.ControlPort(int(port)))
-	if len(c.args) > 4 {
-		if control, ok = resp.ParseInt(c.args[4]); !ok {
-			return errorf("ERR Invalid bus port specified: %s", c.args[4])
+	if len(c.Args) > 4 {
+		if control, ok = resp.ParseInt(c.Args[4]); !ok {
+			return command.Errorf("ERR Invalid bus port specified: %s", c.Args[4])
 		}
 	}
-	host := string(c.args[2])
+	host := string(c.Args[2])
 	if port < 1 || port > 65535 || control < 1 || control > 65535 || net.ParseIP(host) == nil {
-		return errorf("ERR Invalid node address specified: %s:%d", host, port)
+		return command.Errorf("ERR Invalid node address specified: %s:%d", host, port)
 	}
 	return c.alter(func() error {
 		err := c.e.cluster.meet(host, int(control))
@@ -321,11 +322,11 @@ func cmdCLUSTERMEET(c *client) error {
 // CLUSTER FORGET node-id
 func cmdCLUSTERFORGET(c *client) error {
 	r := c.e.cluster.routes.Load()
-	id := string(c.args[2])
+	id := string(c.Args[2])
 	_, m := r.state.Find(id)
 	switch {
 	case m == nil && !slices.Contains(r.state.Gone, id): // tools tell every node
-		return errorf("ERR Unknown node %s", id)
+		return command.Errorf("ERR Unknown node %s", id)
 	case id == c.e.cluster.self():
 		return errForgetSelf
 	case r.shard != nil && !r.leads && r.shard.Leads(id):
@@ -340,16 +341,16 @@ func cmdCLUSTERFORGET(c *client) error {
 func cmdCLUSTERREPLICATE(c *client) error {
 	r := c.e.cluster.routes.Load()
 	switch {
-	case len(c.args) == 4 && equalFold(c.args[2], "no") && equalFold(c.args[3], "one"):
+	case len(c.Args) == 4 && command.EqualFold(c.Args[2], "no") && command.EqualFold(c.Args[3], "one"):
 		return c.replicateNobody(r)
-	case len(c.args) > 3:
+	case len(c.Args) > 3:
 		return c.errSubcommand()
 	}
-	id := string(c.args[2])
+	id := string(c.Args[2])
 	sh, m := r.state.Find(id)
 	switch {
 	case m == nil:
-		return errorf("ERR Unknown node %s", id)
+		return command.Errorf("ERR Unknown node %s", id)
 	case id == c.e.cluster.self():
 		return errSelfReplica
 	case !sh.Leads(id):
@@ -367,7 +368,7 @@ func (c *client) replicateNobody(r *routes) error {
 	case r.shard == nil:
 		return errJoining
 	case r.leads:
-		c.ok()
+		c.OK()
 		return nil
 	}
 	return c.alter(func() error {
@@ -379,11 +380,11 @@ func (c *client) replicateNobody(r *routes) error {
 
 // CLUSTER RESET [HARD | SOFT]
 func cmdCLUSTERRESET(c *client) error {
-	hard := len(c.args) == 3 && equalFold(c.args[2], "hard")
+	hard := len(c.Args) == 3 && command.EqualFold(c.Args[2], "hard")
 	r := c.e.cluster.routes.Load()
 	switch {
-	case len(c.args) > 3 || len(c.args) == 3 && !hard && !equalFold(c.args[2], "soft"):
-		return errSyntax
+	case len(c.Args) > 3 || len(c.Args) == 3 && !hard && !command.EqualFold(c.Args[2], "soft"):
+		return command.ErrSyntax
 	case (r.leads || r.shard == nil && !c.e.follower.following.Load()) && c.e.anyKeys():
 		return errResetKeys
 	}
@@ -392,16 +393,16 @@ func cmdCLUSTERRESET(c *client) error {
 
 // CLUSTER SET-CONFIG-EPOCH epoch
 func cmdCLUSTERSETCONFIGEPOCH(c *client) error {
-	epoch, ok := resp.ParseInt(c.args[2])
+	epoch, ok := resp.ParseInt(c.Args[2])
 	switch {
 	case !ok:
-		return errNotInt
+		return command.ErrNotInt
 	case epoch < 0:
-		return errorf("ERR Invalid config epoch specified: %d", epoch)
+		return command.Errorf("ERR Invalid config epoch specified: %d", epoch)
 	case !c.e.cluster.about().Alone:
-		return replyError("ERR The user can assign a config epoch only when the node does not know any other node.")
+		return command.ReplyError("ERR The user can assign a config epoch only when the node does not know any other node.")
 	}
-	c.ok() // the cluster counts its epochs by itself, and never has one twice
+	c.OK() // the cluster counts its epochs by itself, and never has one twice
 	return nil
 }
 
@@ -411,33 +412,33 @@ func cmdCLUSTERBUMPEPOCH(c *client) error {
 	if r := c.e.cluster.routes.Load(); r.shard != nil {
 		epoch = r.shard.Group.Term
 	}
-	c.status("STILL " + strconv.FormatUint(epoch, 10))
+	c.Status("STILL " + strconv.FormatUint(epoch, 10))
 	return nil
 }
 
 // CLUSTER SAVECONFIG
 func cmdCLUSTERSAVECONFIG(c *client) error {
-	c.ok() // what is agreed on is on the disk before anybody obeys it
+	c.OK() // what is agreed on is on the disk before anybody obeys it
 	return nil
 }
 
 // ASKING
 func cmdASKING(c *client) error {
 	c.asking, c.asked = true, false
-	c.ok()
+	c.OK()
 	return nil
 }
 
 // READONLY
 func cmdREADONLY(c *client) error {
 	c.readsReplica = true
-	c.ok()
+	c.OK()
 	return nil
 }
 
 // READWRITE
 func cmdREADWRITE(c *client) error {
 	c.readsReplica = false
-	c.ok()
+	c.OK()
 	return nil
 }

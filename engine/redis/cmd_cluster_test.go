@@ -12,6 +12,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/cluster"
 	"github.com/cachesrv/cachesrv/engine/group"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/replay"
 )
 
@@ -46,7 +47,7 @@ func TestDatabasesBySlot(t *testing.T) {
 	c.answers(t, [][2]string{
 		{"set {t}a 0", "+OK\r\n"}, {"select 1", "+OK\r\n"}, {"cluster countkeysinslot 15891", ":0\r\n"}, {"set {t}a 1", "+OK\r\n"}, {"set {t}b 1", "+OK\r\n"},
 		{"cluster getkeysinslot 15891 1", "*1\r\n$4\r\n{t}a\r\n"}, {"move {t}a 0", ":0\r\n"}, {"move {t}a 2", ":1\r\n"}, {"cluster getkeysinslot 15891 9", "*1\r\n$4\r\n{t}b\r\n"},
-		{"copy {t}b {t}c db 2", ":1\r\n"}, {"copy {t}b {t}c db 3", "-" + errDBRange.Error() + "\r\n"}, {"move {t}b 3", "-" + errDBRange.Error() + "\r\n"}, {"select 3", "-" + errDBRange.Error() + "\r\n"},
+		{"copy {t}b {t}c db 2", ":1\r\n"}, {"copy {t}b {t}c db 3", "-" + command.ErrDBRange.Error() + "\r\n"}, {"move {t}b 3", "-" + command.ErrDBRange.Error() + "\r\n"}, {"select 3", "-" + command.ErrDBRange.Error() + "\r\n"},
 		{"swapdb 0 1", "-" + errClusterSwap.Error() + "\r\n"}, {"flushdb", "+OK\r\n"}, {"select 2", "+OK\r\n"}, {"dbsize", ":2\r\n"}, {"get {t}c", "$1\r\n1\r\n"}, {"set other x", "+OK\r\n"},
 	})
 	if c.e.store.InSlot(15891) != 3 {

@@ -8,23 +8,24 @@ import (
 
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/redis/glob"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/syntax"
 )
 
-func commandCommands() []*command {
-	const f = loading | stale | free
+func commandCommands() []*command.Row {
+	const f = command.Loading | command.Stale | command.Free
 	order := []string{"nondeterministic_output_order"}
-	sub := func(name string, arity int, since, syntax, cost, sum string, run func(*client) error) *command {
-		return &command{name: name, arity: arity, flags: f, cats: catConnection, since: since, syntax: syntax, cost: cost, sum: sum, run: run}
+	sub := func(name string, arity int, since, syntax, cost, sum string, run func(*client) error) *command.Row {
+		return &command.Row{Name: name, Arity: arity, Flags: f, Cats: command.CatConnection, Since: since, Syntax: syntax, Cost: cost, Sum: sum, Run: server(run)}
 	}
 	docs := sub("docs", -2, "7.0.0", "[command-name...]", "O(N), N being the number of commands asked for", "Documents commands.", cmdCOMMANDDOCS)
 	info := sub("info", -2, "2.8.13", "[command-name...]", "O(N), N being the number of commands asked for", "Describes commands.", cmdCOMMANDINFO)
-	info.past = []change{{"7.0.0", "Without a name: all commands."}}
+	info.Past = []command.Change{{"7.0.0", "Without a name: all commands."}}
 	list := sub("list", -2, "7.0.0", `["FILTERBY" filterby:<"MODULE" module-name | "ACLCAT" category | "PATTERN" pattern:pattern>]`,
 		"O(N), N being the number of commands", "Lists command names.", cmdCOMMANDLIST)
-	docs.tips, info.tips, list.tips = order, order, order
-	return []*command{{name: "command", arity: -1, flags: f, cats: catConnection, tips: order, group: "server", since: "2.8.13", run: cmdCOMMAND,
-		cost: "O(N), N being the number of commands", sum: "Describes all commands.", subs: []*command{
+	docs.Tips, info.Tips, list.Tips = order, order, order
+	return []*command.Row{{Name: "command", Arity: -1, Flags: f, Cats: command.CatConnection, Tips: order, Group: "server", Since: "2.8.13", Run: server(cmdCOMMAND),
+		Cost: "O(N), N being the number of commands", Sum: "Describes all commands.", Subs: []*command.Row{
 			sub("count", 2, "2.8.13", "", "O(1)", "Counts the commands.", cmdCOMMANDCOUNT),
 			docs,
 			sub("getkeys", -4, "2.8.13", "", "O(N), N being the number of arguments", "Extracts the keys from a command.", cmdCOMMANDGETKEYS),
@@ -37,7 +38,7 @@ func commandCommands() []*command {
 // COMMAND
 func cmdCOMMAND(c *client) error {
 	rows := c.e.table.offered()
-	c.array(len(rows))
+	c.Array(len(rows))
 	for _, cmd := range rows {
 		c.commandInfo(cmd)
 	}
@@ -46,132 +47,132 @@ func cmdCOMMAND(c *client) error {
 
 // COMMAND COUNT
 func cmdCOMMANDCOUNT(c *client) error {
-	c.integer(int64(len(c.e.table.offered())))
+	c.Integer(int64(len(c.e.table.offered())))
 	return nil
 }
 
 // COMMAND INFO [command-name …]
 func cmdCOMMANDINFO(c *client) error {
-	if len(c.args) == 2 {
+	if len(c.Args) == 2 {
 		return cmdCOMMAND(c)
 	}
-	c.array(len(c.args) - 2)
-	for _, name := range c.args[2:] {
+	c.Array(len(c.Args) - 2)
+	for _, name := range c.Args[2:] {
 		if cmd := c.e.table.findFull(name); cmd != nil {
 			c.commandInfo(cmd)
 		} else {
-			c.null()
+			c.Null()
 		}
 	}
 	return nil
 }
 
 // commandInfo describes one row.
-func (c *client) commandInfo(cmd *command) {
-	c.array(10)
-	c.bulkString(cmd.full)
-	c.integer(int64(cmd.arity))
+func (c *client) commandInfo(cmd *command.Row) {
+	c.Array(10)
+	c.BulkString(cmd.Full)
+	c.Integer(int64(cmd.Arity))
 	var words []string
-	for _, f := range flagNames {
-		if cmd.flags&f.flag != 0 {
-			words = append(words, f.name)
+	for _, f := range command.FlagNames {
+		if cmd.Flags&f.Flag != 0 {
+			words = append(words, f.Name)
 		}
 	}
-	if slices.ContainsFunc(cmd.keys, func(s keySpec) bool { return s.movable() }) {
+	if slices.ContainsFunc(cmd.Keys, func(s command.KeySpec) bool { return s.Movable() }) {
 		words = append(words, "movablekeys")
 	}
-	c.set(len(words))
+	c.Set(len(words))
 	for _, w := range words {
-		c.status(w)
+		c.Status(w)
 	}
-	place := legacyRange(cmd.keys)
-	c.integer(int64(place.first))
-	c.integer(int64(place.last))
-	c.integer(int64(place.step))
+	place := command.LegacyRange(cmd.Keys)
+	c.Integer(int64(place.First))
+	c.Integer(int64(place.Last))
+	c.Integer(int64(place.Step))
 	words = words[:0]
-	cats := cmd.categories()
-	for _, n := range catNames {
-		if cats&n.cat != 0 {
-			words = append(words, "@"+n.name)
+	cats := cmd.Categories()
+	for _, n := range command.CatNames {
+		if cats&n.Cat != 0 {
+			words = append(words, "@"+n.Name)
 		}
 	}
-	c.set(len(words))
+	c.Set(len(words))
 	for _, w := range words {
-		c.status(w)
+		c.Status(w)
 	}
-	c.set(len(cmd.tips))
-	for _, tip := range cmd.tips {
-		c.bulkString(tip)
+	c.Set(len(cmd.Tips))
+	for _, tip := range cmd.Tips {
+		c.BulkString(tip)
 	}
-	c.set(len(cmd.keys))
-	for i := range cmd.keys {
-		c.keySpec(&cmd.keys[i])
+	c.Set(len(cmd.Keys))
+	for i := range cmd.Keys {
+		c.keySpec(&cmd.Keys[i])
 	}
-	c.set(len(cmd.subs))
-	for _, sub := range cmd.subs {
+	c.Set(len(cmd.Subs))
+	for _, sub := range cmd.Subs {
 		c.commandInfo(sub)
 	}
 }
 
 // keySpec describes where keys stand and what is done with them.
-func (c *client) keySpec(s *keySpec) {
+func (c *client) keySpec(s *command.KeySpec) {
 	n := 3
-	if s.notes != "" {
+	if s.Notes != "" {
 		n++
 	}
-	c.mapping(n)
-	if s.notes != "" {
-		c.bulkString("notes")
-		c.bulkString(s.notes)
+	c.Mapping(n)
+	if s.Notes != "" {
+		c.BulkString("notes")
+		c.BulkString(s.Notes)
 	}
-	c.bulkString("flags")
-	c.accessWords(s.access)
+	c.BulkString("flags")
+	c.accessWords(s.Access)
 	switch {
-	case s.find != nil && s.step == 0:
+	case s.Find != nil && s.Step == 0:
 		c.specPart("begin_search", "unknown")
 		c.specPart("find_keys", "unknown")
 		return
-	case s.keyword != "":
-		c.specPart("begin_search", "keyword", "keyword", upper(s.keyword), "startfrom", s.first)
+	case s.Keyword != "":
+		c.specPart("begin_search", "keyword", "keyword", upper(s.Keyword), "startfrom", s.First)
 	default:
-		c.specPart("begin_search", "index", "index", s.first)
+		c.specPart("begin_search", "index", "index", s.First)
 	}
-	if s.counted {
-		c.specPart("find_keys", "keynum", "keynumidx", 0, "firstkey", 1, "keystep", s.step)
+	if s.Counted {
+		c.specPart("find_keys", "keynum", "keynumidx", 0, "firstkey", 1, "keystep", s.Step)
 	} else {
-		c.specPart("find_keys", "range", "lastkey", s.last, "keystep", s.step, "limit", s.limit)
+		c.specPart("find_keys", "range", "lastkey", s.Last, "keystep", s.Step, "limit", s.Limit)
 	}
 }
 
 // specPart describes one half of a key spec: its kind, and names with their texts or numbers.
 func (c *client) specPart(name, kind string, fields ...any) {
-	c.bulkString(name)
-	c.mapping(2)
-	c.bulkString("type")
-	c.bulkString(kind)
-	c.bulkString("spec")
-	c.mapping(len(fields) / 2)
+	c.BulkString(name)
+	c.Mapping(2)
+	c.BulkString("type")
+	c.BulkString(kind)
+	c.BulkString("spec")
+	c.Mapping(len(fields) / 2)
 	for _, f := range fields {
 		switch f := f.(type) {
 		case string:
-			c.bulkString(f)
+			c.BulkString(f)
 		case int:
-			c.integer(int64(f))
+			c.Integer(int64(f))
 		}
 	}
 }
 
-func (c *client) accessWords(a access) {
+func (c *client) accessWords(a command.Access) {
 	n := 0
-	for _, w := range accessNames {
-		if a&w.flag != 0 {
+	for _, w := range command.AccessNames {
+		if a&w.Flag != 0 {
 			n++
 		}
 	}
-	c.set(n)
-	for _, w := range accessNames {
-		if a&w.flag != 0 {
-			c.status(w.name)
+	c.Set(n)
+	for _, w := range command.AccessNames {
+		if a&w.Flag != 0 {
+			c.Status(w.Name)
 		}
 	}
 }
@@ -179,82 +180,82 @@ func (c *client) accessWords(a access) {
 // COMMAND DOCS [command-name …]
 func cmdCOMMANDDOCS(c *client) error {
 	rows := c.e.table.offered()
-	if len(c.args) > 2 {
+	if len(c.Args) > 2 {
 		rows = nil
-		for _, name := range c.args[2:] {
+		for _, name := range c.Args[2:] {
 			if cmd := c.e.table.findFull(name); cmd != nil {
 				rows = append(rows, cmd)
 			}
 		}
 	}
-	c.mapping(len(rows))
+	c.Mapping(len(rows))
 	for _, cmd := range rows {
-		c.bulkString(cmd.full)
+		c.BulkString(cmd.Full)
 		c.commandDocs(cmd)
 	}
 	return nil
 }
 
 // commandDocs documents one row.
-func (c *client) commandDocs(cmd *command) {
+func (c *client) commandDocs(cmd *command.Row) {
 	n := 3
-	for _, there := range []bool{cmd.cost != "", cmd.gone.since != "" || cmd.flags&(ownSubs|system) != 0, cmd.gone.since != "", cmd.gone.instead != "",
-		len(cmd.past) > 0, len(cmd.argdoc) > 0, len(cmd.subs) > 0} {
+	for _, there := range []bool{cmd.Cost != "", cmd.Gone.Since != "" || cmd.Flags&(command.OwnSubs|command.System) != 0, cmd.Gone.Since != "", cmd.Gone.Instead != "",
+		len(cmd.Past) > 0, len(cmd.ArgDoc) > 0, len(cmd.Subs) > 0} {
 		if there {
 			n++
 		}
 	}
-	c.mapping(n)
-	c.docField("summary", cmd.sum)
-	c.docField("since", cmd.since)
-	c.docField("group", cmd.group)
-	if cmd.cost != "" {
-		c.docField("complexity", cmd.cost)
+	c.Mapping(n)
+	c.docField("summary", cmd.Sum)
+	c.docField("since", cmd.Since)
+	c.docField("group", cmd.Group)
+	if cmd.Cost != "" {
+		c.docField("complexity", cmd.Cost)
 	}
-	if cmd.gone.since != "" {
-		c.bulkString("doc_flags")
-		c.set(1)
-		c.status("deprecated")
-		c.docField("deprecated_since", cmd.gone.since)
-	} else if cmd.flags&(ownSubs|system) != 0 {
-		c.bulkString("doc_flags")
-		c.set(1)
-		c.status("syscmd")
+	if cmd.Gone.Since != "" {
+		c.BulkString("doc_flags")
+		c.Set(1)
+		c.Status("deprecated")
+		c.docField("deprecated_since", cmd.Gone.Since)
+	} else if cmd.Flags&(command.OwnSubs|command.System) != 0 {
+		c.BulkString("doc_flags")
+		c.Set(1)
+		c.Status("syscmd")
 	}
-	if cmd.gone.instead != "" {
-		c.docField("replaced_by", cmd.gone.instead)
+	if cmd.Gone.Instead != "" {
+		c.docField("replaced_by", cmd.Gone.Instead)
 	}
-	if len(cmd.past) > 0 {
-		c.bulkString("history")
-		c.set(len(cmd.past))
-		for _, p := range cmd.past {
-			c.array(2)
-			c.bulkString(p.version)
-			c.bulkString(p.what)
+	if len(cmd.Past) > 0 {
+		c.BulkString("history")
+		c.Set(len(cmd.Past))
+		for _, p := range cmd.Past {
+			c.Array(2)
+			c.BulkString(p.Version)
+			c.BulkString(p.What)
 		}
 	}
-	if len(cmd.argdoc) > 0 {
-		c.bulkString("arguments")
-		c.argumentDocs(cmd.argdoc)
+	if len(cmd.ArgDoc) > 0 {
+		c.BulkString("arguments")
+		c.argumentDocs(cmd.ArgDoc)
 	}
-	if len(cmd.subs) > 0 {
-		c.bulkString("subcommands")
-		c.mapping(len(cmd.subs))
-		for _, sub := range cmd.subs {
-			c.bulkString(sub.full)
+	if len(cmd.Subs) > 0 {
+		c.BulkString("subcommands")
+		c.Mapping(len(cmd.Subs))
+		for _, sub := range cmd.Subs {
+			c.BulkString(sub.Full)
 			c.commandDocs(sub)
 		}
 	}
 }
 
 func (c *client) docField(name, value string) {
-	c.bulkString(name)
-	c.bulkString(value)
+	c.BulkString(name)
+	c.BulkString(value)
 }
 
 // argumentDocs describes a list of arguments.
 func (c *client) argumentDocs(args []syntax.Argument) {
-	c.array(len(args))
+	c.Array(len(args))
 	for i := range args {
 		a := &args[i]
 		var flags []string
@@ -273,12 +274,12 @@ func (c *client) argumentDocs(args []syntax.Argument) {
 				n++
 			}
 		}
-		c.mapping(n)
+		c.Mapping(n)
 		c.docField("name", a.Name)
 		c.docField("type", a.Kind)
 		if a.Key >= 0 {
-			c.bulkString("key_spec_index")
-			c.integer(int64(a.Key))
+			c.BulkString("key_spec_index")
+			c.Integer(int64(a.Key))
 		}
 		if a.Token != "" {
 			c.docField("token", a.Token)
@@ -290,14 +291,14 @@ func (c *client) argumentDocs(args []syntax.Argument) {
 			c.docField("deprecated_since", a.Gone)
 		}
 		if flags != nil {
-			c.bulkString("flags")
-			c.set(len(flags))
+			c.BulkString("flags")
+			c.Set(len(flags))
 			for _, f := range flags {
-				c.status(f)
+				c.Status(f)
 			}
 		}
 		if a.Parts != nil {
-			c.bulkString("arguments")
+			c.BulkString("arguments")
 			c.argumentDocs(a.Parts)
 		}
 	}
@@ -305,35 +306,35 @@ func (c *client) argumentDocs(args []syntax.Argument) {
 
 // COMMAND LIST [FILTERBY MODULE name | ACLCAT category | PATTERN pattern]
 func cmdCOMMANDLIST(c *client) error {
-	wanted := func(*command) bool { return true }
-	switch args := c.args[2:]; {
+	wanted := func(*command.Row) bool { return true }
+	switch args := c.Args[2:]; {
 	case len(args) == 0:
-	case len(args) != 3 || !equalFold(args[0], "filterby"):
-		return errSyntax
-	case equalFold(args[1], "module"):
-		wanted = func(*command) bool { return false }
-	case equalFold(args[1], "aclcat"):
-		var cat category
-		for _, n := range catNames {
-			if equalFold(args[2], n.name) {
-				cat = n.cat
+	case len(args) != 3 || !command.EqualFold(args[0], "filterby"):
+		return command.ErrSyntax
+	case command.EqualFold(args[1], "module"):
+		wanted = func(*command.Row) bool { return false }
+	case command.EqualFold(args[1], "aclcat"):
+		var cat command.Category
+		for _, n := range command.CatNames {
+			if command.EqualFold(args[2], n.Name) {
+				cat = n.Cat
 			}
 		}
-		wanted = func(cmd *command) bool { return cmd.categories()&cat != 0 }
-	case equalFold(args[1], "pattern"):
-		wanted = func(cmd *command) bool { return glob.MatchFold(args[2], []byte(cmd.full)) }
+		wanted = func(cmd *command.Row) bool { return cmd.Categories()&cat != 0 }
+	case command.EqualFold(args[1], "pattern"):
+		wanted = func(cmd *command.Row) bool { return glob.MatchFold(args[2], []byte(cmd.Full)) }
 	default:
-		return errSyntax
+		return command.ErrSyntax
 	}
 	var names []string
 	for _, cmd := range c.e.table.rows {
-		if cmd.offered() && wanted(cmd) {
-			names = append(names, cmd.full)
+		if cmd.Offered() && wanted(cmd) {
+			names = append(names, cmd.Full)
 		}
 	}
-	c.array(len(names))
+	c.Array(len(names))
 	for _, n := range names {
-		c.bulkString(n)
+		c.BulkString(n)
 	}
 	return nil
 }
@@ -345,37 +346,37 @@ func cmdCOMMANDGETKEYS(c *client) error { return keysOf(c, false) }
 func cmdCOMMANDGETKEYSANDFLAGS(c *client) error { return keysOf(c, true) }
 
 func keysOf(c *client, flags bool) error {
-	args := c.args[2:]
+	args := c.Args[2:]
 	cmd := c.e.table.find(args[0])
-	if cmd != nil && len(cmd.subs) > 0 && len(args) > 1 {
-		if sub := cmd.sub(args[1]); sub != nil || cmd.flags&ownSubs == 0 {
+	if cmd != nil && len(cmd.Subs) > 0 && len(args) > 1 {
+		if sub := cmd.Sub(args[1]); sub != nil || cmd.Flags&command.OwnSubs == 0 {
 			cmd = sub
 		}
 	}
 	switch {
 	case cmd == nil:
 		return errBadCommand
-	case !cmd.hasKeys():
+	case !cmd.HasKeys():
 		return errKeyNoArgs
-	case !cmd.arityOK(len(args)):
+	case !cmd.ArityOK(len(args)):
 		return errBadArgCount
 	}
 	n := 0
-	walk := cmd.walkKeys(args)
-	for walk.next() {
+	walk := cmd.WalkKeys(args)
+	for walk.Next() {
 		n++
 	}
-	if (n == 0 || walk.bad) && cmd.flags&someKeys == 0 {
+	if (n == 0 || walk.Bad) && cmd.Flags&command.SomeKeys == 0 {
 		return errBadArguments
 	}
-	c.array(n)
-	for walk := cmd.walkKeys(args); walk.next(); {
+	c.Array(n)
+	for walk := cmd.WalkKeys(args); walk.Next(); {
 		if flags {
-			c.array(2)
+			c.Array(2)
 		}
-		c.bulk(args[walk.arg])
+		c.Bulk(args[walk.Arg])
 		if flags {
-			c.accessWords(walk.access(args))
+			c.accessWords(walk.Access(args))
 		}
 	}
 	return nil
@@ -383,7 +384,7 @@ func keysOf(c *client, flags bool) error {
 
 // COMMAND HELP
 func cmdCOMMANDHELP(c *client) error {
-	c.help(
+	c.Help(
 		"(no subcommand)", "    Describe all commands.",
 		"COUNT", "    Number of commands.",
 		"LIST", "    List command names, optionally with FILTERBY (MODULE <name>|ACLCAT <category>|PATTERN <pattern>).",
@@ -396,14 +397,14 @@ func cmdCOMMANDHELP(c *client) error {
 
 // Commands implements engine.Engine.
 func (e *Engine) Commands() (list []engine.Usage) {
-	tell := func(cmd *command) {
-		if cmd.run != nil && cmd.called != "" {
-			list = append(list, engine.Usage{Name: upper(strings.ReplaceAll(cmd.full, "|", " ")), Syntax: syntax.Usage(cmd.argdoc), About: cmd.sum})
+	tell := func(cmd *command.Row) {
+		if cmd.Run != nil && cmd.Called != "" {
+			list = append(list, engine.Usage{Name: upper(strings.ReplaceAll(cmd.Full, "|", " ")), Syntax: syntax.Usage(cmd.ArgDoc), About: cmd.Sum})
 		}
 	}
 	for _, cmd := range e.table.offered() {
 		tell(cmd)
-		for _, sub := range cmd.subs {
+		for _, sub := range cmd.Subs {
 			tell(sub)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 func TestCommandInfo(t *testing.T) {
@@ -29,10 +30,10 @@ func TestCommandInfo(t *testing.T) {
 
 // TestHelp: errors send whoever mistypes a subcommand to HELP, so that has to be there.
 func TestHelp(t *testing.T) {
-	for _, family := range append(families(), sentinelCommands()) {
-		for _, cmd := range family {
-			if len(cmd.subs) > 0 && !slices.ContainsFunc(cmd.subs, func(sub *command) bool { return sub.name == "help" }) {
-				t.Errorf("%s has no HELP", upper(cmd.name))
+	for _, family := range append(families(), command.Family{Commands: sentinelCommands()}) {
+		for _, cmd := range family.Commands {
+			if len(cmd.Subs) > 0 && !slices.ContainsFunc(cmd.Subs, func(sub *command.Row) bool { return sub.Name == "help" }) {
+				t.Errorf("%s has no HELP", upper(cmd.Name))
 			}
 		}
 	}

@@ -2,7 +2,10 @@
 
 package redis
 
-import "github.com/cachesrv/cachesrv/config"
+import (
+	"github.com/cachesrv/cachesrv/config"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+)
 
 // sizes are the logs of commands that were large.
 type sizes struct{ requests, replies slowlog }
@@ -27,8 +30,8 @@ func (s *sizes) follow(e *Engine) {
 }
 
 // note keeps the client's request if it, or its reply, had enough bytes.
-func (s *sizes) note(c *client, cmd *command, request, reply int) {
-	if cmd.flags&quiet != 0 {
+func (s *sizes) note(c *client, cmd *command.Row, request, reply int) {
+	if cmd.Flags&command.Quiet != 0 {
 		return
 	}
 	if from := s.requests.after.Int(); from >= 0 && int64(request) >= from {
@@ -39,39 +42,39 @@ func (s *sizes) note(c *client, cmd *command, request, reply int) {
 	}
 }
 
-func commandlogCommands() []*command {
+func commandlogCommands() []*command.Row {
 	const all, of = "request_policy:all_nodes", "type:<SLOW | LARGE-REQUEST | LARGE-REPLY>"
-	return []*command{{name: "commandlog", arity: -2, group: "server", since: "8.1.0", cost: "Depends on the subcommand.", sum: "Commands for the logs of slow commands, large requests and large replies; as in Valkey.", subs: []*command{
-		{name: "get", arity: 4, flags: admin | loading | stale | free, tips: []string{all, "nondeterministic_output"}, run: cmdCOMMANDLOGGET,
-			since: "8.1.0", syntax: "count:int " + of, cost: "O(N), N being the number of entries returned", sum: "Shows the latest entries of a log."},
-		{name: "len", arity: 3, flags: admin | loading | stale | free, tips: []string{all, "response_policy:agg_sum", "nondeterministic_output"}, run: cmdCOMMANDLOGLEN,
-			since: "8.1.0", syntax: of, cost: "O(1)", sum: "Returns the number of entries in a log."},
-		{name: "reset", arity: 3, flags: admin | loading | stale | free, tips: []string{all, "response_policy:all_succeeded"}, run: cmdCOMMANDLOGRESET,
-			since: "8.1.0", syntax: of, cost: "O(N), N being the number of entries", sum: "Empties a log."},
-		{name: "help", arity: 2, flags: loading | stale | free, run: cmdCOMMANDLOGHELP, since: "8.1.0", cost: "O(1)", sum: "Lists the subcommands."},
+	return []*command.Row{{Name: "commandlog", Arity: -2, Group: "server", Since: "8.1.0", Cost: "Depends on the subcommand.", Sum: "Commands for the logs of slow commands, large requests and large replies; as in Valkey.", Subs: []*command.Row{
+		{Name: "get", Arity: 4, Flags: command.Admin | command.Loading | command.Stale | command.Free, Tips: []string{all, "nondeterministic_output"}, Run: server(cmdCOMMANDLOGGET),
+			Since: "8.1.0", Syntax: "count:int " + of, Cost: "O(N), N being the number of entries returned", Sum: "Shows the latest entries of a log."},
+		{Name: "len", Arity: 3, Flags: command.Admin | command.Loading | command.Stale | command.Free, Tips: []string{all, "response_policy:agg_sum", "nondeterministic_output"}, Run: server(cmdCOMMANDLOGLEN),
+			Since: "8.1.0", Syntax: of, Cost: "O(1)", Sum: "Returns the number of entries in a log."},
+		{Name: "reset", Arity: 3, Flags: command.Admin | command.Loading | command.Stale | command.Free, Tips: []string{all, "response_policy:all_succeeded"}, Run: server(cmdCOMMANDLOGRESET),
+			Since: "8.1.0", Syntax: of, Cost: "O(N), N being the number of entries", Sum: "Empties a log."},
+		{Name: "help", Arity: 2, Flags: command.Loading | command.Stale | command.Free, Run: server(cmdCOMMANDLOGHELP), Since: "8.1.0", Cost: "O(1)", Sum: "Lists the subcommands."},
 	}}}
 }
 
 // logNamed finds the log of a type.
 func (e *Engine) logNamed(word []byte) (*slowlog, error) {
 	switch {
-	case equalFold(word, "slow"):
+	case command.EqualFold(word, "slow"):
 		return &e.slow, nil
-	case equalFold(word, "large-request"):
+	case command.EqualFold(word, "large-request"):
 		return &e.sizes.requests, nil
-	case equalFold(word, "large-reply"):
+	case command.EqualFold(word, "large-reply"):
 		return &e.sizes.replies, nil
 	}
-	return nil, replyError("ERR type should be one of the following: slow, large-request, large-reply")
+	return nil, command.ReplyError("ERR type should be one of the following: slow, large-request, large-reply")
 }
 
 // COMMANDLOG GET count type
 func cmdCOMMANDLOGGET(c *client) error {
-	count, err := entryCount(c.args[2])
+	count, err := entryCount(c.Args[2])
 	if err != nil {
 		return err
 	}
-	log, err := c.e.logNamed(c.args[3])
+	log, err := c.e.logNamed(c.Args[3])
 	if err != nil {
 		return err
 	}
@@ -81,28 +84,28 @@ func cmdCOMMANDLOGGET(c *client) error {
 
 // COMMANDLOG LEN type
 func cmdCOMMANDLOGLEN(c *client) error {
-	log, err := c.e.logNamed(c.args[2])
+	log, err := c.e.logNamed(c.Args[2])
 	if err != nil {
 		return err
 	}
-	c.integer(int64(log.length()))
+	c.Integer(int64(log.length()))
 	return nil
 }
 
 // COMMANDLOG RESET type
 func cmdCOMMANDLOGRESET(c *client) error {
-	log, err := c.e.logNamed(c.args[2])
+	log, err := c.e.logNamed(c.Args[2])
 	if err != nil {
 		return err
 	}
 	log.reset()
-	c.ok()
+	c.OK()
 	return nil
 }
 
 // COMMANDLOG HELP
 func cmdCOMMANDLOGHELP(c *client) error {
-	c.help(
+	c.Help(
 		"GET <count> <type>", "    Return the latest <count> entries (-1 for all) of a log: ID, Unix time,",
 		"    microseconds (slow) or bytes (large-request, large-reply), arguments,", "    address and name of the client.",
 		"LEN <type>", "    Number of entries.",

@@ -10,19 +10,20 @@ import (
 
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/engine/redis/glob"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-func configCommands() []*command {
-	const f = admin | noscript | loading | stale | free
-	return []*command{{name: "config", arity: -2, group: "server", since: "2.0.0", cost: "Depends on the subcommand.", sum: "Commands for the settings.", subs: []*command{
-		{name: "get", arity: -3, flags: f, since: "2.0.0", syntax: "parameter:{parameter}...", cost: "O(N), N being the number of patterns", run: cmdCONFIGGET,
-			past: []change{{"7.0.0", "Several patterns."}}, sum: "Shows the settings whose names match a pattern."},
-		{name: "resetstat", arity: 2, flags: f, since: "2.0.0", cost: "O(1)", sum: "Resets the statistics.", run: cmdCONFIGRESETSTAT},
-		{name: "rewrite", arity: 2, flags: f, since: "2.8.0", cost: "O(1)", sum: "Writes the settings into the configuration file.", run: cmdCONFIGREWRITE},
-		{name: "set", arity: -4, flags: f, since: "2.0.0", syntax: "parameter_value:{parameter value}...", cost: "O(N), N being the number of settings", run: cmdCONFIGSET,
-			tips: []string{"request_policy:all_nodes", "response_policy:all_succeeded"},
-			past: []change{{"7.0.0", "Several settings."}}, sum: "Changes settings atomically."},
-		{name: "help", arity: 2, flags: loading | stale | free, since: "5.0.0", cost: "O(1)", sum: "Lists the subcommands.", run: cmdCONFIGHELP},
+func configCommands() []*command.Row {
+	const f = command.Admin | command.NoScript | command.Loading | command.Stale | command.Free
+	return []*command.Row{{Name: "config", Arity: -2, Group: "server", Since: "2.0.0", Cost: "Depends on the subcommand.", Sum: "Commands for the settings.", Subs: []*command.Row{
+		{Name: "get", Arity: -3, Flags: f, Since: "2.0.0", Syntax: "parameter:{parameter}...", Cost: "O(N), N being the number of patterns", Run: server(cmdCONFIGGET),
+			Past: []command.Change{{"7.0.0", "Several patterns."}}, Sum: "Shows the settings whose names match a pattern."},
+		{Name: "resetstat", Arity: 2, Flags: f, Since: "2.0.0", Cost: "O(1)", Sum: "Resets the statistics.", Run: server(cmdCONFIGRESETSTAT)},
+		{Name: "rewrite", Arity: 2, Flags: f, Since: "2.8.0", Cost: "O(1)", Sum: "Writes the settings into the configuration file.", Run: server(cmdCONFIGREWRITE)},
+		{Name: "set", Arity: -4, Flags: f, Since: "2.0.0", Syntax: "parameter_value:{parameter value}...", Cost: "O(N), N being the number of settings", Run: server(cmdCONFIGSET),
+			Tips: []string{"request_policy:all_nodes", "response_policy:all_succeeded"},
+			Past: []command.Change{{"7.0.0", "Several settings."}}, Sum: "Changes settings atomically."},
+		{Name: "help", Arity: 2, Flags: command.Loading | command.Stale | command.Free, Since: "5.0.0", Cost: "O(1)", Sum: "Lists the subcommands.", Run: server(cmdCONFIGHELP)},
 	}}}
 }
 
@@ -31,7 +32,7 @@ func cmdCONFIGGET(c *client) error {
 	type pair struct{ name, value string }
 	var found []pair
 	c.e.settings.Each(func(name string, v *config.Value) bool {
-		for _, pattern := range c.args[2:] {
+		for _, pattern := range c.Args[2:] {
 			if !glob.MatchFold(pattern, []byte(name)) {
 				continue
 			}
@@ -47,22 +48,22 @@ func cmdCONFIGGET(c *client) error {
 		}
 		return true
 	})
-	c.mapping(len(found))
+	c.Mapping(len(found))
 	for _, p := range found {
-		c.bulkString(p.name)
-		c.bulkString(p.value)
+		c.BulkString(p.name)
+		c.BulkString(p.value)
 	}
 	return nil
 }
 
 // CONFIG SET parameter value [parameter value …]
 func cmdCONFIGSET(c *client) error {
-	if len(c.args)%2 != 0 {
-		return errSyntax
+	if len(c.Args)%2 != 0 {
+		return command.ErrSyntax
 	}
-	pairs := make([]config.Pair, 0, len(c.args)/2-1)
-	for i := 2; i < len(c.args); i += 2 {
-		pairs = append(pairs, config.Pair{Name: string(c.args[i]), Text: string(c.args[i+1])})
+	pairs := make([]config.Pair, 0, len(c.Args)/2-1)
+	for i := 2; i < len(c.Args); i += 2 {
+		pairs = append(pairs, config.Pair{Name: string(c.Args[i]), Text: string(c.Args[i+1])})
 		if row := settingRow(pairs[len(pairs)-1].Name); row == nil || row.Secret {
 			c.redact(i + 1) // a misspelled name may stand before a secret
 		}
@@ -81,14 +82,14 @@ func cmdCONFIGSET(c *client) error {
 		if c.e.cluster.on && c.multi == nil && slices.ContainsFunc(pairs, func(p config.Pair) bool { return strings.HasPrefix(strings.ToLower(p.Name), "cluster-announce-") }) {
 			c.outside(c.e.cluster.announced)
 		}
-		c.ok()
+		c.OK()
 		return nil
 	case errors.Is(err, config.ErrUnknown) && errors.As(err, &set):
-		return errorf("ERR Unknown option or number of arguments for CONFIG SET - '%s'", cstr([]byte(set.Name), len(set.Name)))
+		return command.Errorf("ERR Unknown option or number of arguments for CONFIG SET - '%s'", command.CString([]byte(set.Name), len(set.Name)))
 	case errors.As(err, &set):
-		return errorf("ERR CONFIG SET failed (possibly related to argument '%s') - %v", strings.ToLower(set.Name), set.Err)
+		return command.Errorf("ERR CONFIG SET failed (possibly related to argument '%s') - %v", strings.ToLower(set.Name), set.Err)
 	}
-	return errorf("ERR CONFIG SET failed - %v", err)
+	return command.Errorf("ERR CONFIG SET failed - %v", err)
 }
 
 // settingRow finds a setting of this engine that CONFIG may name.
@@ -128,7 +129,7 @@ func checkNames(pairs []config.Pair, protected bool) error {
 // CONFIG RESETSTAT
 func cmdCONFIGRESETSTAT(c *client) error {
 	c.e.resetStats()
-	c.ok()
+	c.OK()
 	return nil
 }
 
@@ -139,16 +140,16 @@ func cmdCONFIGREWRITE(c *client) error {
 		return errNoRewrite
 	case err != nil:
 		c.e.log.Warn("CONFIG REWRITE failed", "error", err)
-		return errorf("ERR Rewriting config file: %v", err)
+		return command.Errorf("ERR Rewriting config file: %v", err)
 	}
 	c.e.log.Info("CONFIG REWRITE done")
-	c.ok()
+	c.OK()
 	return nil
 }
 
 // CONFIG HELP
 func cmdCONFIGHELP(c *client) error {
-	c.help(
+	c.Help(
 		"GET <pattern>", "    Return the settings that match any of the patterns, with their values.",
 		"SET <directive> <value>", "    Change one or more settings atomically.",
 		"RESETSTAT", "    Reset the statistics reported by INFO.",

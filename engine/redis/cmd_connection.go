@@ -5,116 +5,117 @@ package redis
 import (
 	"errors"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
-func connectionCommands() []*command {
-	const first = noscript | loading | stale | fast | noAuth | allowBusy | free
-	return []*command{
-		{name: "auth", arity: -2, flags: first, cats: catConnection, run: cmdAUTH,
-			group: "connection", since: "1.0.0", syntax: "[username]^6.0.0 password", cost: "O(1)",
-			past: []change{{"6.0.0", "The form with a user name."}}, sum: "Authenticates the connection."},
-		{name: "echo", arity: 2, flags: loading | stale | fast | free, cats: catConnection, run: cmdECHO,
-			group: "connection", since: "1.0.0", syntax: "message", cost: "O(1)", sum: "Returns its argument."},
-		{name: "hello", arity: -1, flags: first, cats: catConnection, run: cmdHELLO,
-			group: "connection", since: "6.0.0", syntax: `[arguments:{protover:int ["AUTH" username_password:{username password}] ["SETNAME" clientname]}]`,
-			cost: "O(1)", past: []change{{"6.2.0", "Without arguments it returns information about the connection."}}, sum: "Selects the protocol version and returns server information."},
-		{name: "ping", arity: -1, flags: listener | fast | free | denyUnsaved, cats: catConnection, run: cmdPING,
-			tips:  []string{"request_policy:all_shards", "response_policy:all_succeeded"},
-			group: "connection", since: "1.0.0", syntax: "[message]", cost: "O(1)", sum: "Checks that the server responds."},
-		{name: "quit", arity: -1, flags: listener | first | immediate, cats: catConnection, run: cmdQUIT,
-			group: "connection", since: "1.0.0", cost: "O(1)", sum: "Closes the connection."},
-		{name: "reset", arity: 1, flags: listener | first | immediate, cats: catConnection, run: cmdRESET,
-			group: "connection", since: "6.2.0", cost: "O(1)", sum: "Resets the connection to its initial state."},
-		{name: "select", arity: 2, flags: loading | stale | fast | free | applied | mustApply, cats: catConnection, run: cmdSELECT,
-			group: "connection", since: "1.0.0", syntax: "index:int", cost: "O(1)", sum: "Selects the database."},
+func connectionCommands() []*command.Row {
+	const first = command.NoScript | command.Loading | command.Stale | command.Fast | command.NoAuth | command.AllowBusy | command.Free
+	return []*command.Row{
+		{Name: "auth", Arity: -2, Flags: first, Cats: command.CatConnection, Run: server(cmdAUTH),
+			Group: "connection", Since: "1.0.0", Syntax: "[username]^6.0.0 password", Cost: "O(1)",
+			Past: []command.Change{{"6.0.0", "The form with a user name."}}, Sum: "Authenticates the connection."},
+		{Name: "echo", Arity: 2, Flags: command.Loading | command.Stale | command.Fast | command.Free, Cats: command.CatConnection, Run: server(cmdECHO),
+			Group: "connection", Since: "1.0.0", Syntax: "message", Cost: "O(1)", Sum: "Returns its argument."},
+		{Name: "hello", Arity: -1, Flags: first, Cats: command.CatConnection, Run: server(cmdHELLO),
+			Group: "connection", Since: "6.0.0", Syntax: `[arguments:{protover:int ["AUTH" username_password:{username password}] ["SETNAME" clientname]}]`,
+			Cost: "O(1)", Past: []command.Change{{"6.2.0", "Without arguments it returns information about the connection."}}, Sum: "Selects the protocol version and returns server information."},
+		{Name: "ping", Arity: -1, Flags: command.Listener | command.Fast | command.Free | command.DenyUnsaved, Cats: command.CatConnection, Run: server(cmdPING),
+			Tips:  []string{"request_policy:all_shards", "response_policy:all_succeeded"},
+			Group: "connection", Since: "1.0.0", Syntax: "[message]", Cost: "O(1)", Sum: "Checks that the server responds."},
+		{Name: "quit", Arity: -1, Flags: command.Listener | first | command.Immediate, Cats: command.CatConnection, Run: server(cmdQUIT),
+			Group: "connection", Since: "1.0.0", Cost: "O(1)", Sum: "Closes the connection."},
+		{Name: "reset", Arity: 1, Flags: command.Listener | first | command.Immediate, Cats: command.CatConnection, Run: server(cmdRESET),
+			Group: "connection", Since: "6.2.0", Cost: "O(1)", Sum: "Resets the connection to its initial state."},
+		{Name: "select", Arity: 2, Flags: command.Loading | command.Stale | command.Fast | command.Free | command.Applied | command.MustApply, Cats: command.CatConnection, Run: server(cmdSELECT),
+			Group: "connection", Since: "1.0.0", Syntax: "index:int", Cost: "O(1)", Sum: "Selects the database."},
 	}
 }
 
 // PING [message]
 func cmdPING(c *client) error {
-	listening := !c.v3 && c.listens()
+	listening := !c.V3 && c.listens()
 	switch {
-	case listening && len(c.args) < 3:
-		c.array(2)
-		c.bulkString("pong")
-		c.bulk(append(c.args[1:], nil)[0])
-	case len(c.args) == 1:
-		c.w.Out = append(c.w.Out, "+PONG\r\n"...)
-	case len(c.args) == 2:
-		c.bulk(c.args[1])
+	case listening && len(c.Args) < 3:
+		c.Array(2)
+		c.BulkString("pong")
+		c.Bulk(append(c.Args[1:], nil)[0])
+	case len(c.Args) == 1:
+		c.W.Out = append(c.W.Out, "+PONG\r\n"...)
+	case len(c.Args) == 2:
+		c.Bulk(c.Args[1])
 	default:
-		return errArity(c.cmd)
+		return command.ErrArity(c.Cmd)
 	}
 	return nil
 }
 
 // ECHO message
 func cmdECHO(c *client) error {
-	c.bulk(c.args[1])
+	c.Bulk(c.Args[1])
 	return nil
 }
 
 // QUIT
 func cmdQUIT(c *client) error {
-	c.ok()
+	c.OK()
 	c.close("QUIT")
 	return nil
 }
 
 // SELECT index
 func cmdSELECT(c *client) error {
-	db, err := c.dbIndex(c.args[1], errNotInt)
+	db, err := c.DbIndex(c.Args[1], command.ErrNotInt)
 	switch {
-	case errors.Is(err, errDBRange) && c.tx.Replays():
-		return errorf("ERR the data has keys in database %s, but this server has %d databases (set databases, or cluster-databases in cluster mode)", c.args[1], c.e.store.Databases())
-	case errors.Is(err, errDBRange) && c.e.oneDatabase():
+	case errors.Is(err, command.ErrDBRange) && c.Tx.Replays():
+		return command.Errorf("ERR the data has keys in database %s, but this server has %d databases (set databases, or cluster-databases in cluster mode)", c.Args[1], c.e.store.Databases())
+	case errors.Is(err, command.ErrDBRange) && c.Server.OneDatabase():
 		return errClusterSelect
 	}
 	if err != nil {
 		return err
 	}
 	c.selectDB(db)
-	c.ok()
+	c.OK()
 	return nil
 }
 
 func (c *client) selectDB(db int) {
-	c.db = db
+	c.DB = db
 	c.public.db.Store(int32(db))
 }
 
 // AUTH [username] password
 func cmdAUTH(c *client) error {
-	switch len(c.args) {
+	switch len(c.Args) {
 	case 2:
 		c.redact(1)
 		if c.e.users.Default.User().NoPass && !c.e.settings.Bool("auth-optional") {
 			return errNoPassSet
 		}
-		return c.auth(wordDefault, c.args[1])
+		return c.auth(wordDefault, c.Args[1])
 	case 3:
 		c.redact(1)
 		c.redact(2)
-		return c.auth(c.args[1], c.args[2])
+		return c.auth(c.Args[1], c.Args[2])
 	}
-	return errSyntax
+	return command.ErrSyntax
 }
 
 func (c *client) auth(user, password []byte) error {
 	if err := c.login(user, password); err != nil || c.parked {
 		return err
 	}
-	c.ok()
+	c.OK()
 	return nil
 }
 
 // HELLO [protover [AUTH username password] [SETNAME clientname]]
 func cmdHELLO(c *client) error {
-	v3 := c.v3
-	s := scanner{args: c.args[1:]}
-	if s.more() {
-		n, ok := resp.ParseInt(s.args[0])
+	v3 := c.V3
+	s := command.Scanner{Args: c.Args[1:]}
+	if s.More() {
+		n, ok := resp.ParseInt(s.Args[0])
 		switch {
 		case !ok:
 			return errProtoInt
@@ -122,25 +123,25 @@ func cmdHELLO(c *client) error {
 			return errNoProto
 		}
 		v3 = n == 3
-		s.args = s.args[1:]
+		s.Args = s.Args[1:]
 	}
 	var user, password, name []byte
-	for len(s.args) > 0 {
+	for len(s.Args) > 0 {
 		switch {
-		case equalFold(s.args[0], "auth") && len(s.args) > 2:
-			user, password = s.args[1], s.args[2]
-			at := len(c.args) - len(s.args)
+		case command.EqualFold(s.Args[0], "auth") && len(s.Args) > 2:
+			user, password = s.Args[1], s.Args[2]
+			at := len(c.Args) - len(s.Args)
 			c.redact(at + 1)
 			c.redact(at + 2)
-			s.args = s.args[3:]
-		case equalFold(s.args[0], "setname") && len(s.args) > 1:
-			name = s.args[1]
+			s.Args = s.Args[3:]
+		case command.EqualFold(s.Args[0], "setname") && len(s.Args) > 1:
+			name = s.Args[1]
 			if !plainName(name) {
 				return errClientName
 			}
-			s.args = s.args[2:]
+			s.Args = s.Args[2:]
 		default:
-			return errorf("ERR Syntax error in HELLO option '%s'", cstr(s.args[0], len(s.args[0])))
+			return command.Errorf("ERR Syntax error in HELLO option '%s'", command.CString(s.Args[0], len(s.Args[0])))
 		}
 	}
 	if user != nil {
@@ -154,7 +155,7 @@ func cmdHELLO(c *client) error {
 	if name != nil {
 		setText(&c.public.name, name)
 	}
-	c.v3 = v3
+	c.V3 = v3
 	c.setBit(bitV3, v3)
 	c.hello()
 	return nil
@@ -164,40 +165,40 @@ func cmdHELLO(c *client) error {
 func (c *client) hello() {
 	zone := c.e.settings.Get("availability-zone")
 	if zone == "" {
-		c.mapping(7)
+		c.Mapping(7)
 	} else {
-		c.mapping(8)
+		c.Mapping(8)
 	}
-	c.bulkString("server")
-	c.bulkString("redis")
-	c.bulkString("version")
-	c.bulkString(Version)
-	c.bulkString("proto")
-	c.integer(int64(c.protocol()))
-	c.bulkString("id")
-	c.integer(int64(c.conn.ID))
-	c.bulkString("mode")
+	c.BulkString("server")
+	c.BulkString("redis")
+	c.BulkString("version")
+	c.BulkString(Version)
+	c.BulkString("proto")
+	c.Integer(int64(c.protocol()))
+	c.BulkString("id")
+	c.Integer(int64(c.conn.ID))
+	c.BulkString("mode")
 	if c.e.cluster.on {
-		c.bulkString("cluster")
+		c.BulkString("cluster")
 	} else {
-		c.bulkString("standalone")
+		c.BulkString("standalone")
 	}
-	c.bulkString("role")
+	c.BulkString("role")
 	if c.e.follower.following.Load() {
-		c.bulkString("replica")
+		c.BulkString("replica")
 	} else {
-		c.bulkString("master")
+		c.BulkString("master")
 	}
-	c.bulkString("modules")
-	c.array(0)
+	c.BulkString("modules")
+	c.Array(0)
 	if zone != "" {
-		c.bulkString("availability_zone")
-		c.bulkString(zone)
+		c.BulkString("availability_zone")
+		c.BulkString(zone)
 	}
 }
 
 func (c *client) protocol() int {
-	if c.v3 {
+	if c.V3 {
 		return 3
 	}
 	return 2
@@ -219,19 +220,19 @@ func cmdRESET(c *client) error {
 	c.forsake()
 	if c.monitor {
 		c.endMonitor()
-		c.conn.Collect(c.w) // what was shown before comes before the reply
+		c.conn.Collect(c.W) // what was shown before comes before the reply
 		c.conn.SetIdleExempt(false)
 	}
 	c.untrack()
 	c.selectDB(0)
 	c.asking, c.readsReplica = false, false
-	c.v3, c.noEvict, c.noTouch, c.replyOff, c.skipNext, c.redirects, c.imports = false, false, false, false, false, false, false
+	c.V3, c.noEvict, c.noTouch, c.replyOff, c.skipNext, c.redirects, c.imports = false, false, false, false, false, false, false
 	c.setBit(bitV3|bitNoEvict|bitNoTouch|bitRedirects|bitImporting, false)
 	c.logOut()
 	setText(&c.public.name, nil)
 	if !c.authed {
 		c.conn.SetLimits(&unsettled)
 	}
-	c.status("RESET")
+	c.Status("RESET")
 	return nil
 }

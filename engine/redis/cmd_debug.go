@@ -12,12 +12,13 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/redis/glob"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
-func debugCommands() []*command {
-	return []*command{{name: "debug", arity: -2, flags: admin | noscript | loading | stale | guarded | ownSubs, run: cmdDEBUG,
-		group: "server", since: "1.0.0", cost: "Depends on the subcommand.", sum: "Commands for testing."}}
+func debugCommands() []*command.Row {
+	return []*command.Row{{Name: "debug", Arity: -2, Flags: command.Admin | command.NoScript | command.Loading | command.Stale | command.Guarded | command.OwnSubs, Run: server(cmdDEBUG),
+		Group: "server", Since: "1.0.0", Cost: "Depends on the subcommand.", Sum: "Commands for testing."}}
 }
 
 // debugSub is one subcommand. They are not rows: DEBUG is not documented by COMMAND.
@@ -57,114 +58,114 @@ func debugSubs() []debugSub {
 
 // DEBUG subcommand [arg …]
 func cmdDEBUG(c *client) error {
-	word := c.args[1]
-	if equalFold(word, "help") && len(c.args) == 2 {
+	word := c.Args[1]
+	if command.EqualFold(word, "help") && len(c.Args) == 2 {
 		var lines []string
 		for _, s := range debugSubs() {
 			lines = append(lines, s.help...)
 		}
 		lines = append([]string{"DEBUG <subcommand> [<arg> [value] [opt] ...]. Subcommands are:"}, lines...)
-		c.statuses(append(lines, "HELP", "    Prints this help."))
+		c.Statuses(append(lines, "HELP", "    Prints this help."))
 		return nil
 	}
 	for _, s := range debugSubs() {
-		if equalFold(word, s.name) && (s.arity == len(c.args) || s.arity < 0 && len(c.args) >= -s.arity) {
+		if command.EqualFold(word, s.name) && (s.arity == len(c.Args) || s.arity < 0 && len(c.Args) >= -s.arity) {
 			if c.e.alert.Load()&alertLoading != 0 && slices.Contains([]string{"loadaof", "populate", "reload"}, s.name) { // the file may have the same keys
 				return errLoading
 			}
 			return s.run(c)
 		}
 	}
-	return errorf("ERR unknown subcommand or wrong number of arguments for '%s'. Try DEBUG HELP.", cstr(word, 128))
+	return command.Errorf("ERR unknown subcommand or wrong number of arguments for '%s'. Try DEBUG HELP.", command.CString(word, 128))
 }
 
 func debugOK(c *client) error {
-	c.ok()
+	c.OK()
 	return nil
 }
 
 func debugERROR(c *client) error {
-	c.errorReply(cstr(c.args[2], len(c.args[2])))
+	c.ErrorReply(command.CString(c.Args[2], len(c.Args[2])))
 	return nil
 }
 
 func debugLOG(c *client) error {
-	c.e.log.Warn("DEBUG LOG: " + string(c.args[2]))
-	c.ok()
+	c.e.log.Warn("DEBUG LOG: " + string(c.Args[2]))
+	c.OK()
 	return nil
 }
 
 func debugEXPIRE(c *client) error {
-	n, _ := strconv.Atoi(string(c.args[2]))
+	n, _ := strconv.Atoi(string(c.Args[2]))
 	c.e.store.SetActiveExpire(n != 0)
-	c.ok()
+	c.OK()
 	return nil
 }
 
 // debugSLEEP waits without the store, so that nobody but this connection waits with it.
 func debugSLEEP(c *client) error {
-	seconds, _ := strconv.ParseFloat(string(c.args[2]), 64)
+	seconds, _ := strconv.ParseFloat(string(c.Args[2]), 64)
 	if math.IsNaN(seconds) || seconds < 0 {
 		seconds = 0
 	}
 	sleep := func() { time.Sleep(time.Duration(min(seconds, 1e6) * float64(time.Second))) }
-	if !c.tx.Outside(sleep) {
+	if !c.Tx.Outside(sleep) {
 		sleep()
 	}
-	c.ok()
+	c.OK()
 	return nil
 }
 
 func debugHTSTATS(c *client) error {
-	n, ok := resp.ParseInt(c.args[2])
+	n, ok := resp.ParseInt(c.Args[2])
 	if !ok {
-		return errNotInt
+		return command.ErrNotInt
 	}
 	if n < 0 || n >= int64(c.e.store.Databases()) {
-		return replyError("ERR Out of range database")
+		return command.ReplyError("ERR Out of range database")
 	}
-	c.verbatim(fmt.Sprintf("[Dictionary HT]\nnumber of elements: %d\nshards: %d\n[Expires HT]\nnumber of elements: %d\n",
+	c.Verbatim(fmt.Sprintf("[Dictionary HT]\nnumber of elements: %d\nshards: %d\n[Expires HT]\nnumber of elements: %d\n",
 		c.e.store.Len(int(n)), c.e.store.Shards(), c.e.store.Expiring(int(n))))
 	return nil
 }
 
 func debugJMAP(c *client) error {
-	c.verbatim(c.e.memoryMap())
+	c.Verbatim(c.e.memoryMap())
 	return nil
 }
 
 func debugSTRUCTSIZE(c *client) error {
-	c.status(fmt.Sprintf("bits:%d client:%d counters:%d", strconv.IntSize, clientBytes, len(c.e.table.rows)*40))
+	c.Status(fmt.Sprintf("bits:%d client:%d counters:%d", strconv.IntSize, clientBytes, len(c.e.table.rows)*40))
 	return nil
 }
 
 // debugMATCH costs at most count times the pattern's length.
 func debugMATCH(c *client) error {
-	n, ok := resp.ParseInt(c.args[2])
+	n, ok := resp.ParseInt(c.Args[2])
 	if !ok || n < 0 || n > 1<<20 {
-		return errNotInt
+		return command.ErrNotInt
 	}
-	c.flag(glob.Match(c.args[3], bytes.Repeat([]byte("a"), int(n))))
+	c.Flag(glob.Match(c.Args[3], bytes.Repeat([]byte("a"), int(n))))
 	return nil
 }
 
 func debugPOPULATE(c *client) error {
-	count, ok := resp.ParseInt(c.args[2])
+	count, ok := resp.ParseInt(c.Args[2])
 	if !ok || count < 0 {
-		return errPositive
+		return command.ErrPositive
 	}
 	prefix := "key"
-	if len(c.args) > 3 {
-		prefix = string(c.args[3])
+	if len(c.Args) > 3 {
+		prefix = string(c.Args[3])
 	}
 	size := int64(0)
-	if len(c.args) > 4 {
-		if size, ok = resp.ParseInt(c.args[4]); !ok || size < 0 || size > c.e.maxBulk.Int() {
-			return errPositive
+	if len(c.Args) > 4 {
+		if size, ok = resp.ParseInt(c.Args[4]); !ok || size < 0 || size > c.e.shared.MaxBulk.Int() {
+			return command.ErrPositive
 		}
 	}
-	if len(c.args) > 5 {
-		return errSyntax
+	if len(c.Args) > 5 {
+		return command.ErrSyntax
 	}
 	var name, value []byte
 	for i := range count {
@@ -178,82 +179,82 @@ func debugPOPULATE(c *client) error {
 			}
 			value = value[:size]
 		}
-		if err := c.tx.MakeRoom(len(name) + len(value) + 32); err != nil {
-			return errOOM
+		if err := c.Tx.MakeRoom(len(name) + len(value) + 32); err != nil {
+			return command.ErrOOM
 		}
 		k := c.e.store.Key(name)
-		c.tx.Lock1(k)
+		c.Tx.Lock1(k)
 		var err error
-		if !c.tx.Find(c.db, k).Ok() {
-			if err = c.tx.Put(c.db, k, core.Value{Bytes: value}); err == nil {
-				c.changed(1)
-				if c.tx.Journalling() {
-					c.tell([]byte("SET"), name, value)
+		if !c.Tx.Find(c.DB, k).Ok() {
+			if err = c.Tx.Put(c.DB, k, core.Value{Bytes: value}); err == nil {
+				c.Changed(1)
+				if c.Tx.Journalling() {
+					c.Tell([]byte("SET"), name, value)
 				}
 			}
 		}
-		c.tx.Unlock()
+		c.Tx.Unlock()
 		if err != nil {
-			return storeError(err)
+			return command.StoreError(err)
 		}
 	}
-	c.ok()
+	c.OK()
 	return nil
 }
 
 func debugPROTOCOL(c *client) error {
-	switch kind := c.args[2]; {
-	case equalFold(kind, "string"):
-		c.bulkString("Hello World")
-	case equalFold(kind, "integer"):
-		c.integer(12345)
-	case equalFold(kind, "double"):
-		c.double(3.141)
-	case equalFold(kind, "null"):
-		c.null()
-	case equalFold(kind, "array"):
-		c.array(3)
+	switch kind := c.Args[2]; {
+	case command.EqualFold(kind, "string"):
+		c.BulkString("Hello World")
+	case command.EqualFold(kind, "integer"):
+		c.Integer(12345)
+	case command.EqualFold(kind, "double"):
+		c.Double(3.141)
+	case command.EqualFold(kind, "null"):
+		c.Null()
+	case command.EqualFold(kind, "array"):
+		c.Array(3)
 		c.counting(3)
-	case equalFold(kind, "set"):
-		c.set(3)
+	case command.EqualFold(kind, "set"):
+		c.Set(3)
 		c.counting(3)
-	case equalFold(kind, "map"):
-		c.mapping(3)
+	case command.EqualFold(kind, "map"):
+		c.Mapping(3)
 		for i := range 3 {
-			c.integer(int64(i))
+			c.Integer(int64(i))
 			c.truth(i == 1)
 		}
-	case equalFold(kind, "attrib"):
-		if c.v3 {
-			c.w.Out = append(c.w.Out, "|1\r\n$14\r\nkey-popularity\r\n*2\r\n$7\r\nkey:123\r\n:90\r\n"...)
+	case command.EqualFold(kind, "attrib"):
+		if c.V3 {
+			c.W.Out = append(c.W.Out, "|1\r\n$14\r\nkey-popularity\r\n*2\r\n$7\r\nkey:123\r\n:90\r\n"...)
 		}
-		c.bulkString("Some real reply following the attribute")
-	case equalFold(kind, "push"):
-		if !c.v3 {
-			return replyError("ERR RESP2 is not supported by this command")
+		c.BulkString("Some real reply following the attribute")
+	case command.EqualFold(kind, "push"):
+		if !c.V3 {
+			return command.ReplyError("ERR RESP2 is not supported by this command")
 		}
-		c.w.Out = append(c.w.Out, ">2\r\n$16\r\nserver-cpu-usage\r\n:42\r\n"...)
-	case equalFold(kind, "verbatim"):
-		c.verbatim("This is a verbatim\nstring")
-	case equalFold(kind, "true"):
+		c.W.Out = append(c.W.Out, ">2\r\n$16\r\nserver-cpu-usage\r\n:42\r\n"...)
+	case command.EqualFold(kind, "verbatim"):
+		c.Verbatim("This is a verbatim\nstring")
+	case command.EqualFold(kind, "true"):
 		c.truth(true)
-	case equalFold(kind, "false"):
+	case command.EqualFold(kind, "false"):
 		c.truth(false)
-	case equalFold(kind, "bignum") && c.v3:
-		c.w.Out = append(c.w.Out, "(1234567999999999999999999999999999999\r\n"...)
-	case equalFold(kind, "bignum"):
-		c.bulkString("1234567999999999999999999999999999999")
+	case command.EqualFold(kind, "bignum") && c.V3:
+		c.W.Out = append(c.W.Out, "(1234567999999999999999999999999999999\r\n"...)
+	case command.EqualFold(kind, "bignum"):
+		c.BulkString("1234567999999999999999999999999999999")
 	default:
-		return replyError("ERR Wrong protocol type name. Please use one of the following: string|integer|double|bignum|null|array|set|map|attrib|push|verbatim|true|false")
+		return command.ReplyError("ERR Wrong protocol type name. Please use one of the following: string|integer|double|bignum|null|array|set|map|attrib|push|verbatim|true|false")
 	}
 	return nil
 }
 
-func (c *client) truth(v bool) { c.w.Out = resp.AppendBool(c.w.Out, c.v3, v) }
+func (c *client) truth(v bool) { c.W.Out = resp.AppendBool(c.W.Out, c.V3, v) }
 
 // counting replies the numbers from 0.
 func (c *client) counting(n int) {
 	for i := range n {
-		c.integer(int64(i))
+		c.Integer(int64(i))
 	}
 }

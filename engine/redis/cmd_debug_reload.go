@@ -4,26 +4,28 @@ package redis
 
 import (
 	"context"
+
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-var errReload error = replyError("ERR Error trying to load the RDB dump, check server logs.")
+var errReload error = command.ReplyError("ERR Error trying to load the RDB dump, check server logs.")
 
 // reloading is how DEBUG RELOAD is to work.
 type reloading struct{ nosave, noflush, merge bool }
 
 func debugRELOAD(c *client) error {
 	var how reloading
-	s := scanner{args: c.args[2:]}
-	for s.more() {
+	s := command.Scanner{Args: c.Args[2:]}
+	for s.More() {
 		switch {
-		case s.word("nosave"):
+		case s.Word("nosave"):
 			how.nosave = true
-		case s.word("noflush"):
+		case s.Word("noflush"):
 			how.noflush = true
-		case s.word("merge"):
+		case s.Word("merge"):
 			how.merge = true
 		default:
-			return replyError("ERR DEBUG RELOAD only supports the MERGE, NOFLUSH and NOSAVE options.")
+			return command.ReplyError("ERR DEBUG RELOAD only supports the MERGE, NOFLUSH and NOSAVE options.")
 		}
 	}
 	if c.multi != nil {
@@ -35,7 +37,7 @@ func debugRELOAD(c *client) error {
 		return err
 	}
 	c.e.log.Warn("DB reloaded by DEBUG RELOAD")
-	c.ok()
+	c.OK()
 	return nil
 }
 
@@ -82,11 +84,11 @@ func debugLOADAOF(c *client) error {
 		return errLoadLog
 	}
 	c.e.log.Warn("Append Only File loaded by DEBUG LOADAOF")
-	c.ok()
+	c.OK()
 	return nil
 }
 
-var errLoadLog error = replyError("ERR Error trying to load the AOF files, check server logs.")
+var errLoadLog error = command.ReplyError("ERR Error trying to load the AOF files, check server logs.")
 
 // reloadLog is LOADAOF while all other clients wait.
 func (e *Engine) reloadLog() error {

@@ -5,45 +5,43 @@ package redis
 import (
 	"errors"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 	"github.com/cachesrv/cachesrv/engine/redis/script"
 )
 
 // anyKeys are the keys of a script or function: nobody knows what it does with them.
-func anyKeys(a access, notes bool) []keySpec {
-	k := keySpec{access: a, first: 2, step: 1, counted: true}
+func anyKeys(a command.Access, notes bool) []command.KeySpec {
+	k := command.KeySpec{Access: a, First: 2, Step: 1, Counted: true}
 	if notes {
-		k.notes = "We cannot tell how the keys will be used so we assume the worst, RW and UPDATE"
-		if a&ro != 0 {
-			k.notes = "We cannot tell how the keys will be used so we assume the worst, RO and ACCESS"
+		k.Notes = "We cannot tell how the keys will be used so we assume the worst, RW and UPDATE"
+		if a&command.RO != 0 {
+			k.Notes = "We cannot tell how the keys will be used so we assume the worst, RO and ACCESS"
 		}
 	}
-	return []keySpec{k}
+	return []command.KeySpec{k}
 }
 
-func evalCommands() []*command {
-	const plain = noscript | stale | skipMonitor | someKeys | ownLocks
-	row := func(name, since, what, sum string, fl flags, a access, notes bool, run func(*client) error, says declaration) *command {
-		return &command{name: name, arity: -3, flags: plain | fl, cats: catScripting, keys: anyKeys(a, notes), run: run, declares: says,
-			group: "scripting", since: since, syntax: what + " numkeys:int [key:key0...] [arg...]", cost: "Depends on the script.", sum: sum}
+func evalCommands() []*command.Row {
+	const plain = command.NoScript | command.Stale | command.SkipMonitor | command.SomeKeys | command.OwnLocks
+	row := func(name, since, what, sum string, fl command.Flags, a command.Access, notes bool, run func(*client) error, says command.Declaration) *command.Row {
+		return &command.Row{Name: name, Arity: -3, Flags: plain | fl, Cats: command.CatScripting, Keys: anyKeys(a, notes), Run: server(run), Declares: says,
+			Group: "scripting", Since: since, Syntax: what + " numkeys:int [key:key0...] [arg...]", Cost: "Depends on the script.", Sum: sum}
 	}
-	return []*command{
-		row("eval", "2.6.0", "script", "Runs a Lua script.", mayReplicate|applied, rw|reads|updates, true, cmdEVAL, textFlags),
-		row("eval_ro", "7.0.0", "script", "Runs a read-only Lua script.", readonly, ro|reads, true, cmdEVAL, textFlags),
-		row("evalsha", "2.6.0", "sha1", "Runs a cached Lua script.", mayReplicate|applied, rw|reads|updates, false, cmdEVALSHA, cachedFlags),
-		row("evalsha_ro", "7.0.0", "sha1", "Runs a cached read-only Lua script.", readonly, ro|reads, false, cmdEVALSHA, cachedFlags),
+	return []*command.Row{
+		row("eval", "2.6.0", "script", "Runs a Lua script.", command.MayReplicate|command.Applied, command.RW|command.Reads|command.Updates, true, cmdEVAL, textFlags),
+		row("eval_ro", "7.0.0", "script", "Runs a read-only Lua script.", command.ReadOnly, command.RO|command.Reads, true, cmdEVAL, textFlags),
+		row("evalsha", "2.6.0", "sha1", "Runs a cached Lua script.", command.MayReplicate|command.Applied, command.RW|command.Reads|command.Updates, false, cmdEVALSHA, cachedFlags),
+		row("evalsha_ro", "7.0.0", "sha1", "Runs a cached read-only Lua script.", command.ReadOnly, command.RO|command.Reads, false, cmdEVALSHA, cachedFlags),
 	}
 }
 
-// declaration finds the flags that a script or function declares; false if it declares none, or is not there.
-type declaration func(e *Engine, args [][]byte) (flags script.Flags, ok bool)
-
-func textFlags(_ *Engine, args [][]byte) (script.Flags, bool) {
+func textFlags(_ *command.Context, args [][]byte) (script.Flags, bool) {
 	return script.DeclaredFlags(string(args[1]))
 }
 
-func cachedFlags(e *Engine, args [][]byte) (script.Flags, bool) {
-	sc := e.scripts.cache.find(args[1])
+func cachedFlags(c *command.Context, args [][]byte) (script.Flags, bool) {
+	sc := clientOf(c).e.scripts.cache.find(args[1])
 	if sc == nil {
 		return 0, false
 	}
@@ -52,25 +50,25 @@ func cachedFlags(e *Engine, args [][]byte) (script.Flags, bool) {
 
 // scriptWords splits what follows the script: keys and arguments.
 func (c *client) scriptWords(bad error) (keys, args [][]byte, err error) {
-	n, ok := resp.ParseInt(c.args[2])
+	n, ok := resp.ParseInt(c.Args[2])
 	switch {
 	case !ok:
 		return nil, nil, bad
-	case n > int64(len(c.args)-3):
+	case n > int64(len(c.Args)-3):
 		return nil, nil, errTooManyKeys
 	case n < 0:
 		return nil, nil, errNegativeKeys
 	}
-	return c.args[3 : 3+n], c.args[3+n:], nil
+	return c.Args[3 : 3+n], c.Args[3+n:], nil
 }
 
 // EVAL script numkeys [key [key ...]] [arg [arg ...]]
 func cmdEVAL(c *client) error {
-	keys, args, err := c.scriptWords(errNotInt)
+	keys, args, err := c.scriptWords(command.ErrNotInt)
 	if err != nil {
 		return err
 	}
-	sc, err := c.e.scripts.cache.text(c.args[1], false)
+	sc, err := c.e.scripts.cache.text(c.Args[1], false)
 	if err != nil {
 		return err
 	}
@@ -79,11 +77,11 @@ func cmdEVAL(c *client) error {
 
 // EVALSHA sha1 numkeys [key [key ...]] [arg [arg ...]]
 func cmdEVALSHA(c *client) error {
-	sc := c.e.scripts.cache.find(c.args[1])
-	if sc == nil && len(c.args[1]) != 40 {
+	sc := c.e.scripts.cache.find(c.Args[1])
+	if sc == nil && len(c.Args[1]) != 40 {
 		return errNoScript
 	}
-	keys, args, err := c.scriptWords(errNotInt)
+	keys, args, err := c.scriptWords(command.ErrNotInt)
 	if err != nil {
 		return err
 	}
@@ -100,17 +98,17 @@ func cmdEVALSHA(c *client) error {
 // eval runs a script.
 func (c *client) eval(sc *script.Script, keys, args [][]byte) error {
 	flags, declared := sc.Flags, sc.Flags.Declared()
-	readOnly := c.cmd.flags&readonly != 0
+	readOnly := c.Cmd.Flags&command.ReadOnly != 0
 	oom, err := c.mayRun(flags, declared)
 	if err != nil {
 		return err
 	}
-	r := c.e.scripts.runner(script.ForScripts, c.w.Serial)
+	r := c.e.scripts.runner(script.ForScripts, c.W.Serial)
 	r.begin(c, sc.SHA)
 	defer r.end()
 	r.text = sc
 	r.readOnly = readOnly || flags&script.NoWrites != 0
-	r.keepTo(c.keys, declared && flags&script.AllowCrossSlot == 0)
+	r.keepTo(c.Keys, declared && flags&script.AllowCrossSlot == 0)
 	r.oom, r.allowOOM = oom, flags&script.AllowOOM != 0
 	r.call.Keys, r.call.Args = keys, args
 	return r.run(sc.Safe)
@@ -124,8 +122,8 @@ func (c *client) mayRun(flags script.Flags, declared bool) (oom bool, err error)
 	}
 	if alert := c.e.alert.Load(); alert&alertReplica != 0 {
 		err := c.e.follower.refuseScript(flags, writes && declared)
-		if errors.Is(err, errReadOnly) && c.e.cluster.on && len(c.keys) > 0 {
-			slot := c.keys[0].Slot()
+		if errors.Is(err, errReadOnly) && c.e.cluster.on && len(c.Keys) > 0 {
+			slot := c.Keys[0].Slot()
 			if to := c.e.cluster.routes.Load().of(slot); to != nil {
 				err = c.moved("MOVED", slot, to)
 			}
@@ -144,12 +142,12 @@ func (c *client) mayRun(flags script.Flags, declared bool) (oom bool, err error)
 		return false, c.e.group.notPrimary()
 	}
 	if writes && c.e.store.MaxMemory() > 0 {
-		oom = c.tx.MakeRoom(c.estimate(c.cmd)) != nil
+		oom = c.Tx.MakeRoom(c.estimate(c.Cmd)) != nil
 		if oom && declared && flags&script.AllowOOM == 0 {
-			return true, errOOM
+			return true, command.ErrOOM
 		}
 	}
-	if writes && declared && c.cmd.flags&readonly != 0 {
+	if writes && declared && c.Cmd.Flags&command.ReadOnly != 0 {
 		return false, errWritingRO
 	}
 	return oom, nil

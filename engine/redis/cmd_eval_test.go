@@ -40,7 +40,7 @@ func TestEVAL(t *testing.T) {
 
 	// RESP3 clients get what the script makes for them; commands answer in RESP2 until setresp.
 	c.want("$-1\r\n", "EVAL", "return false", "0")
-	c.v3 = true
+	c.V3 = true
 	c.want("_\r\n", "EVAL", "return false", "0")
 	c.want("#f\r\n", "EVAL", "redis.setresp(3) return false", "0")
 	c.want(",1.5\r\n", "EVAL", "return {double=1.5}", "0")

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine/changelog"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // handover is a FAILOVER under way. Clients that want to write wait until it is over: then they are told that they write to a replica.
@@ -37,24 +38,24 @@ type failoverWish struct {
 
 // read takes the options in any order, each once.
 func (w *failoverWish) read(args [][]byte) error {
-	s := scanner{args: args}
-	for s.more() {
-		if v, is := s.option("timeout"); is && w.timeout == 0 {
-			ms := s.integer(v, errNotInt)
-			if s.err == nil && ms <= 0 {
-				s.fail(errFailoverTimeout)
+	s := command.Scanner{Args: args}
+	for s.More() {
+		if v, is := s.Option("timeout"); is && w.timeout == 0 {
+			ms := s.Integer(v, command.ErrNotInt)
+			if s.Err == nil && ms <= 0 {
+				s.Fail(errFailoverTimeout)
 			}
-			w.timeout = milliseconds(ms)
-		} else if !is && len(s.args) > 2 && s.word("to") && !w.named {
-			w.port = s.integer(s.args[1], errNotInt)
-			w.host, s.args, w.named = string(s.args[0]), s.args[2:], true
-		} else if !is && !w.force && s.word("force") {
+			w.timeout = command.Milliseconds(ms)
+		} else if !is && len(s.Args) > 2 && s.Word("to") && !w.named {
+			w.port = s.Integer(s.Args[1], command.ErrNotInt)
+			w.host, s.Args, w.named = string(s.Args[0]), s.Args[2:], true
+		} else if !is && !w.force && s.Word("force") {
 			w.force = true
 		} else {
-			s.fail(errSyntax)
+			s.Fail(command.ErrSyntax)
 		}
 	}
-	return s.err
+	return s.Err
 }
 
 func (h *handover) state() string {
@@ -73,21 +74,21 @@ func (h *handover) waits() bool {
 // FAILOVER [TO host port [FORCE]] [ABORT] [TIMEOUT milliseconds]
 func cmdFAILOVER(c *client) error {
 	if c.e.cluster.on {
-		return replyError("ERR FAILOVER not allowed in cluster mode. Use CLUSTER FAILOVER command instead.")
+		return command.ReplyError("ERR FAILOVER not allowed in cluster mode. Use CLUSTER FAILOVER command instead.")
 	}
 	if c.e.group.on {
 		return cmdGroupFAILOVER(c)
 	}
 	h := &c.e.replicas.hand
-	if len(c.args) == 2 && equalFold(c.args[1], "abort") {
+	if len(c.Args) == 2 && command.EqualFold(c.Args[1], "abort") {
 		if !h.giveUp("Failover manually aborted") {
 			return errNoFailover
 		}
-		c.ok()
+		c.OK()
 		return nil
 	}
 	var w failoverWish
-	if err := w.read(c.args[1:]); err != nil {
+	if err := w.read(c.Args[1:]); err != nil {
 		return err
 	}
 	links := c.e.replicas.links()
@@ -122,7 +123,7 @@ func cmdFAILOVER(c *client) error {
 		h.end()
 		return errClosing
 	}
-	c.ok()
+	c.OK()
 	return nil
 }
 

@@ -4,42 +4,43 @@ package redis
 
 import (
 	"github.com/cachesrv/cachesrv/engine/redis/glob"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 	"github.com/cachesrv/cachesrv/engine/redis/script"
 )
 
-func functionCommands() []*command {
-	const plain = noscript | stale | skipMonitor | someKeys | ownLocks
+func functionCommands() []*command.Row {
+	const plain = command.NoScript | command.Stale | command.SkipMonitor | command.SomeKeys | command.OwnLocks
 	all := []string{"request_policy:all_shards", "response_policy:all_succeeded"}
-	fcall := func(name, sum string, fl flags, a access) *command {
-		return &command{name: name, arity: -3, flags: plain | fl, cats: catScripting, keys: anyKeys(a, true), run: cmdFCALL, declares: functionFlags,
-			group: "scripting", since: "7.0.0", syntax: "function numkeys:int [key:key0...] [arg...]", cost: "Depends on the function.", sum: sum}
+	fcall := func(name, sum string, fl command.Flags, a command.Access) *command.Row {
+		return &command.Row{Name: name, Arity: -3, Flags: plain | fl, Cats: command.CatScripting, Keys: anyKeys(a, true), Run: server(cmdFCALL), Declares: functionFlags,
+			Group: "scripting", Since: "7.0.0", Syntax: "function numkeys:int [key:key0...] [arg...]", Cost: "Depends on the function.", Sum: sum}
 	}
-	sub := func(name string, arity int, fl flags, syntax, cost, sum string, tips []string, run func(*client) error) *command {
-		return &command{name: name, arity: arity, flags: noscript | fl, cats: catScripting, run: run, tips: tips, since: "7.0.0", syntax: syntax, cost: cost, sum: sum}
+	sub := func(name string, arity int, fl command.Flags, syntax, cost, sum string, tips []string, run func(*client) error) *command.Row {
+		return &command.Row{Name: name, Arity: arity, Flags: command.NoScript | fl, Cats: command.CatScripting, Run: server(run), Tips: tips, Since: "7.0.0", Syntax: syntax, Cost: cost, Sum: sum}
 	}
-	return []*command{
-		fcall("fcall", "Calls a function.", mayReplicate|applied, rw|reads|updates),
-		fcall("fcall_ro", "Calls a read-only function.", readonly, ro|reads),
-		{name: "function", arity: -2, group: "scripting", since: "7.0.0", cost: "Depends on the subcommand.", sum: "Commands for functions.", subs: []*command{
-			sub("delete", 3, write, "library-name", "O(1)", "Deletes a library.", all, cmdFUNCTIONDELETE),
-			sub("dump", 2, free, "", "O(N), N being the number of functions", "Serializes all libraries.", nil, cmdFUNCTIONDUMP),
-			sub("flush", -2, write, "[async:<ASYNC | SYNC>]", "O(N), N being the number of functions", "Deletes all libraries.", all, cmdFUNCTIONFLUSH),
-			{name: "help", arity: 2, flags: loading | stale | free, cats: catScripting, run: cmdFUNCTIONHELP, since: "7.0.0", cost: "O(1)", sum: "Lists the subcommands."},
-			sub("kill", 2, allowBusy|free, "", "O(1)", "Terminates a running function that has not written yet.",
+	return []*command.Row{
+		fcall("fcall", "Calls a function.", command.MayReplicate|command.Applied, command.RW|command.Reads|command.Updates),
+		fcall("fcall_ro", "Calls a read-only function.", command.ReadOnly, command.RO|command.Reads),
+		{Name: "function", Arity: -2, Group: "scripting", Since: "7.0.0", Cost: "Depends on the subcommand.", Sum: "Commands for functions.", Subs: []*command.Row{
+			sub("delete", 3, command.Write, "library-name", "O(1)", "Deletes a library.", all, cmdFUNCTIONDELETE),
+			sub("dump", 2, command.Free, "", "O(N), N being the number of functions", "Serializes all libraries.", nil, cmdFUNCTIONDUMP),
+			sub("flush", -2, command.Write, "[async:<ASYNC | SYNC>]", "O(N), N being the number of functions", "Deletes all libraries.", all, cmdFUNCTIONFLUSH),
+			{Name: "help", Arity: 2, Flags: command.Loading | command.Stale | command.Free, Cats: command.CatScripting, Run: server(cmdFUNCTIONHELP), Since: "7.0.0", Cost: "O(1)", Sum: "Lists the subcommands."},
+			sub("kill", 2, command.AllowBusy|command.Free, "", "O(1)", "Terminates a running function that has not written yet.",
 				[]string{"request_policy:all_shards", "response_policy:one_succeeded"}, cmdFUNCTIONKILL),
-			sub("list", -2, free, `["LIBRARYNAME" library-name-pattern] [WITHCODE]`, "O(N), N being the number of functions", "Lists libraries and their functions.",
+			sub("list", -2, command.Free, `["LIBRARYNAME" library-name-pattern] [WITHCODE]`, "O(N), N being the number of functions", "Lists libraries and their functions.",
 				[]string{"nondeterministic_output_order"}, cmdFUNCTIONLIST),
-			sub("load", -3, write|denyoom, "[REPLACE] function-code", "O(1), excluding compilation", "Loads a library from source code.", all, cmdFUNCTIONLOAD),
-			sub("restore", -3, write|denyoom, "serialized-value [policy:<FLUSH | APPEND | REPLACE>]", "O(N), N being the number of functions", "Loads serialized libraries.", all, cmdFUNCTIONRESTORE),
-			sub("stats", 2, allowBusy|free, "", "O(1)", "Returns the running function and the number of functions.",
+			sub("load", -3, command.Write|command.DenyOOM, "[REPLACE] function-code", "O(1), excluding compilation", "Loads a library from source code.", all, cmdFUNCTIONLOAD),
+			sub("restore", -3, command.Write|command.DenyOOM, "serialized-value [policy:<FLUSH | APPEND | REPLACE>]", "O(N), N being the number of functions", "Loads serialized libraries.", all, cmdFUNCTIONRESTORE),
+			sub("stats", 2, command.AllowBusy|command.Free, "", "O(1)", "Returns the running function and the number of functions.",
 				[]string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"}, cmdFUNCTIONSTATS),
 		}},
 	}
 }
 
-func functionFlags(e *Engine, args [][]byte) (script.Flags, bool) {
-	f := e.scripts.functions.function(args[1])
+func functionFlags(c *command.Context, args [][]byte) (script.Flags, bool) {
+	f := clientOf(c).e.scripts.functions.function(args[1])
 	if f == nil {
 		return 0, false
 	}
@@ -49,7 +50,7 @@ func functionFlags(e *Engine, args [][]byte) (script.Flags, bool) {
 // FCALL function numkeys [key [key ...]] [arg [arg ...]]
 func cmdFCALL(c *client) error {
 	set := c.e.scripts.functions.load()
-	f := set.function(c.args[1])
+	f := set.function(c.Args[1])
 	if f == nil {
 		return errNoFunction
 	}
@@ -61,12 +62,12 @@ func cmdFCALL(c *client) error {
 	if err != nil {
 		return err
 	}
-	r := c.e.scripts.runner(script.ForFunctions, c.w.Serial)
+	r := c.e.scripts.runner(script.ForFunctions, c.W.Serial)
 	r.begin(c, f.Name)
 	defer r.end()
 	r.function = f
-	r.readOnly = c.cmd.flags&readonly != 0 || f.Flags&script.NoWrites != 0
-	r.keepTo(c.keys, f.Flags&script.AllowCrossSlot == 0)
+	r.readOnly = c.Cmd.Flags&command.ReadOnly != 0 || f.Flags&script.NoWrites != 0
+	r.keepTo(c.Keys, f.Flags&script.AllowCrossSlot == 0)
 	r.oom, r.allowOOM = oom, f.Flags&script.AllowOOM != 0
 	r.call.Keys, r.call.Args = keys, args
 	r.forget(set)
@@ -77,7 +78,7 @@ func cmdFCALL(c *client) error {
 func (c *client) changeFunctions(f func(*librarySet) (*librarySet, error)) error {
 	err := c.e.scripts.functions.change(f)
 	if err == nil {
-		c.changed(1)
+		c.Changed(1)
 	}
 	return err
 }
@@ -85,47 +86,47 @@ func (c *client) changeFunctions(f func(*librarySet) (*librarySet, error)) error
 // FUNCTION LOAD [REPLACE] function-code
 func cmdFUNCTIONLOAD(c *client) error {
 	replace := false
-	for _, a := range c.args[2 : len(c.args)-1] {
-		if !equalFold(a, "replace") {
-			return errorf("ERR Unknown option given: %s", cstr(a, 128))
+	for _, a := range c.Args[2 : len(c.Args)-1] {
+		if !command.EqualFold(a, "replace") {
+			return command.Errorf("ERR Unknown option given: %s", command.CString(a, 128))
 		}
 		replace = true
 	}
-	lib, err := c.e.scripts.compile(string(c.args[len(c.args)-1]))
+	lib, err := c.e.scripts.compile(string(c.Args[len(c.Args)-1]))
 	if err != nil {
 		return err
 	}
 	if err := c.changeFunctions(func(l *librarySet) (*librarySet, error) { return l.with(lib, replace) }); err != nil {
 		return err
 	}
-	c.bulkString(lib.Name)
+	c.BulkString(lib.Name)
 	return nil
 }
 
 // FUNCTION DELETE library-name
 func cmdFUNCTIONDELETE(c *client) error {
 	err := c.changeFunctions(func(l *librarySet) (*librarySet, error) {
-		lib := l.library(string(c.args[2]))
+		lib := l.library(string(c.Args[2]))
 		if lib == nil {
 			return nil, errNoLibrary
 		}
 		return l.without(lib), nil
 	})
 	if err == nil {
-		c.ok()
+		c.OK()
 	}
 	return err
 }
 
 // FUNCTION FLUSH [ASYNC|SYNC]
 func cmdFUNCTIONFLUSH(c *client) error {
-	if len(c.args) > 3 {
+	if len(c.Args) > 3 {
 		return errSubSyntax(c)
 	}
 	if err := c.syncOrAsync(errFunctionFlush); err != nil {
 		return err
 	}
-	c.ok()
+	c.OK()
 	return c.changeFunctions(func(*librarySet) (*librarySet, error) { return noLibraries, nil })
 }
 
@@ -133,27 +134,27 @@ func cmdFUNCTIONFLUSH(c *client) error {
 func cmdFUNCTIONLIST(c *client) error {
 	var pattern []byte
 	code := false
-	for i := 2; i < len(c.args); i++ {
-		switch a := c.args[i]; {
-		case !code && equalFold(a, "withcode"):
+	for i := 2; i < len(c.Args); i++ {
+		switch a := c.Args[i]; {
+		case !code && command.EqualFold(a, "withcode"):
 			code = true
-		case pattern == nil && equalFold(a, "libraryname"):
-			if i++; i >= len(c.args) {
+		case pattern == nil && command.EqualFold(a, "libraryname"):
+			if i++; i >= len(c.Args) {
 				return errLibraryName
 			}
-			pattern = c.args[i]
+			pattern = c.Args[i]
 		default:
-			return errorf("ERR Unknown argument %s", cstr(a, 128))
+			return command.Errorf("ERR Unknown argument %s", command.CString(a, 128))
 		}
 	}
-	mark, n := c.openArray(), 0
+	mark, n := c.OpenArray(), 0
 	for _, lib := range c.e.scripts.functions.load().libs {
 		if pattern == nil || glob.MatchFold(pattern, []byte(lib.Name)) {
 			c.listLibrary(lib, code)
 			n++
 		}
 	}
-	c.closeArray(mark, n)
+	c.CloseArray(mark, n)
 	return nil
 }
 
@@ -162,63 +163,63 @@ func (c *client) listLibrary(lib *script.Library, code bool) {
 	if code {
 		n++
 	}
-	c.mapping(n)
-	c.bulkString("library_name")
-	c.bulkString(lib.Name)
-	c.bulkString("engine")
-	c.bulkString("LUA")
-	c.bulkString("functions")
-	c.array(len(lib.Functions))
+	c.Mapping(n)
+	c.BulkString("library_name")
+	c.BulkString(lib.Name)
+	c.BulkString("engine")
+	c.BulkString("LUA")
+	c.BulkString("functions")
+	c.Array(len(lib.Functions))
 	for _, f := range lib.Functions {
-		c.mapping(3)
-		c.bulkString("name")
-		c.bulkString(f.Name)
-		c.bulkString("description")
+		c.Mapping(3)
+		c.BulkString("name")
+		c.BulkString(f.Name)
+		c.BulkString("description")
 		if f.HasDescription {
-			c.bulkString(f.Description)
+			c.BulkString(f.Description)
 		} else {
-			c.null()
+			c.Null()
 		}
-		c.bulkString("flags")
+		c.BulkString("flags")
 		names := f.Flags.Names()
-		c.set(len(names))
+		c.Set(len(names))
 		for _, name := range names {
-			c.status(name)
+			c.Status(name)
 		}
 	}
 	if code {
-		c.bulkString("library_code")
-		c.bulkString(lib.Source)
+		c.BulkString("library_code")
+		c.BulkString(lib.Source)
 	}
 }
 
 // FUNCTION STATS
 func cmdFUNCTIONSTATS(c *client) error {
-	c.mapping(2)
-	c.bulkString("running_script")
+	c.Mapping(2)
+	c.BulkString("running_script")
 	if name, words, ran := c.e.scripts.current(); name == "" {
-		c.null()
+		c.Null()
 	} else {
-		c.mapping(3)
-		c.bulkString("name")
-		c.bulkString(name)
-		c.bulkString("command")
-		c.array(len(words))
+		c.Mapping(3)
+		c.BulkString("name")
+		c.BulkString(name)
+		c.BulkString("command")
+		c.Array(len(words))
 		for _, w := range words {
-			c.bulk(w)
+			c.Bulk(w)
 		}
-		c.bulkString("duration_ms")
-		c.integer(ran.Milliseconds())
+		c.BulkString("duration_ms")
+		c.Integer(ran.Milliseconds())
 	}
 	set := c.e.scripts.functions.load()
-	c.bulkString("engines")
-	c.mapping(1)
-	c.bulkString("LUA")
-	c.mapping(2)
-	c.bulkString("libraries_count")
-	c.integer(int64(len(set.libs)))
-	c.bulkString("functions_count")
-	c.integer(int64(set.functions()))
+	c.BulkString("engines")
+	c.Mapping(1)
+	c.BulkString("LUA")
+	c.Mapping(2)
+	c.BulkString("libraries_count")
+	c.Integer(int64(len(set.libs)))
+	c.BulkString("functions_count")
+	c.Integer(int64(set.functions()))
 	return nil
 }
 
@@ -227,20 +228,20 @@ func cmdFUNCTIONKILL(c *client) error {
 	if err := c.e.scripts.kill(script.ForFunctions); err != nil {
 		return err
 	}
-	c.ok()
+	c.OK()
 	return nil
 }
 
 // FUNCTION DUMP
 func cmdFUNCTIONDUMP(c *client) error {
-	c.bulk(dumpLibraries(c.e.scripts.functions.load().libs, c.e.compress.Bool()))
+	c.Bulk(dumpLibraries(c.e.scripts.functions.load().libs, c.e.shared.Compress.Bool()))
 	return nil
 }
 
 // dumpLibraries makes the payload that FUNCTION RESTORE takes.
 func dumpLibraries(libs []*script.Library, compress bool) []byte {
-	w := writers.Get().(*rdb.Writer)
-	defer writers.Put(w)
+	w := command.Writers.Get().(*rdb.Writer)
+	defer command.Writers.Put(w)
 	w.Out, w.Compress = nil, compress
 	for _, lib := range libs {
 		w.Library(lib.Source)
@@ -255,19 +256,19 @@ func dumpLibraries(libs []*script.Library, compress bool) []byte {
 func cmdFUNCTIONRESTORE(c *client) error {
 	policy := "append"
 	switch {
-	case len(c.args) > 4:
+	case len(c.Args) > 4:
 		return errSubSyntax(c)
-	case len(c.args) < 4 || equalFold(c.args[3], "append"):
-	case equalFold(c.args[3], "flush"):
+	case len(c.Args) < 4 || command.EqualFold(c.Args[3], "append"):
+	case command.EqualFold(c.Args[3], "flush"):
 		policy = "flush"
-	case equalFold(c.args[3], "replace"):
+	case command.EqualFold(c.Args[3], "replace"):
 		policy = "replace"
 	default:
 		return errPolicy
 	}
-	sources, ok, err := rdb.Libraries(c.args[2])
+	sources, ok, err := rdb.Libraries(c.Args[2])
 	if err != nil {
-		return errPayload
+		return command.ErrPayload
 	}
 	if !ok {
 		return errRestoreData
@@ -281,18 +282,18 @@ func cmdFUNCTIONRESTORE(c *client) error {
 	if err := c.changeFunctions(func(l *librarySet) (*librarySet, error) { return l.restore(libs, policy) }); err != nil {
 		return err
 	}
-	if rdb.VersionOf(c.args[2]) > rdb.Version && c.tx.Journalling() { // whoever replays the journal may not read that payload
-		words := append([][]byte(nil), c.args...)
+	if rdb.VersionOf(c.Args[2]) > rdb.Version && c.Tx.Journalling() { // whoever replays the journal may not read that payload
+		words := append([][]byte(nil), c.Args...)
 		words[2] = dumpLibraries(libs, false)
-		c.record(words...)
+		c.Record(words...)
 	}
-	c.ok()
+	c.OK()
 	return nil
 }
 
 // FUNCTION HELP
 func cmdFUNCTIONHELP(c *client) error {
-	c.help("LOAD [REPLACE] <FUNCTION CODE>",
+	c.Help("LOAD [REPLACE] <FUNCTION CODE>",
 		"    Create a new library with the given library name and code.",
 		"DELETE <LIBRARY NAME>",
 		"    Delete the given library.",

@@ -80,19 +80,19 @@ func TestPfcountRemembers(t *testing.T) {
 	before := c.do("get", "h")
 	for n, dirty := range []int{1, 0} {
 		c.want(":1\r\n", "pfcount", "h")
-		if c.dirty != dirty {
-			t.Errorf("count %d: %d changes, want %d", n, c.dirty, dirty)
+		if c.Dirty != dirty {
+			t.Errorf("count %d: %d changes, want %d", n, c.Dirty, dirty)
 		}
 	}
 	if c.do("get", "h") == before {
 		t.Error("the count is not kept")
 	}
 	c.do("pfadd", "h", "a")
-	if c.dirty != 0 {
+	if c.Dirty != 0 {
 		t.Error("a known element counts as a change")
 	}
 	c.want(":1\r\n", "pfcount", "h", "h")
-	if c.dirty != 0 {
+	if c.Dirty != 0 {
 		t.Error("counting a union counts as a change")
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/persistence"
 	"github.com/cachesrv/cachesrv/engine/stat"
 )
@@ -106,11 +107,11 @@ func (e *Engine) stats() engine.Stats {
 
 // INFO [section …]
 func cmdINFO(c *client) error {
-	tx := c.tx
+	tx := c.Tx
 	if !c.entered {
 		tx = nil
 	}
-	c.verbatim(c.e.info(tx, c.args[1:]))
+	c.Verbatim(c.e.info(tx, c.Args[1:]))
 	return nil
 }
 
@@ -118,13 +119,13 @@ func cmdINFO(c *client) error {
 func (e *Engine) info(tx *core.Tx, names [][]byte) string {
 	usual, all := len(names) == 0, false
 	for _, n := range names {
-		usual = usual || equalFold(n, "default")
-		all = all || equalFold(n, "all") || equalFold(n, "everything")
+		usual = usual || command.EqualFold(n, "default")
+		all = all || command.EqualFold(n, "all") || command.EqualFold(n, "everything")
 	}
 	r, out := e.reading(tx), infoText(nil)
 	for i := range sections {
 		s := &sections[i]
-		named := slices.ContainsFunc(names, func(n []byte) bool { return equalFold(n, strings.ToLower(s.name)) })
+		named := slices.ContainsFunc(names, func(n []byte) bool { return command.EqualFold(n, strings.ToLower(s.name)) })
 		if s.name == beyond || !named && (!usual || s.rare) && (!all || s.name == debugSection) {
 			continue
 		}
@@ -165,7 +166,7 @@ func (e *Engine) Samples(give func(stat.Sample)) {
 		}
 	}
 	exporterSamples(r, give)
-	e.insight.Samples(tx, int(e.settings.Int("metrics-prefixes")), keyNames, give)
+	e.insight.Samples(tx, int(e.settings.Int("metrics-prefixes")), r.e.keyNames(), give)
 	give(stat.Sample{Name: "instance_info", Kind: stat.KindGauge, Help: "Always 1, with instance information as labels.", Labels: facts, Value: 1})
 }
 
@@ -240,13 +241,6 @@ func human(n int64) string {
 		}
 	}
 	return ""
-}
-
-func flagOf(v bool) int {
-	if v {
-		return 1
-	}
-	return 0
 }
 
 // good is "ok" or "err".

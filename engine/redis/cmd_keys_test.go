@@ -3,7 +3,6 @@
 package redis
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -80,13 +79,5 @@ func TestScan(t *testing.T) {
 	c.want("-ERR value is not an integer or out of range\r\n", "scan", "0", "count", "x")
 	if reply := c.do("keys", "key:1?"); !strings.HasPrefix(reply, "*10\r\n") {
 		t.Errorf("keys: %.20q", reply)
-	}
-}
-
-func TestScanCursor(t *testing.T) {
-	for in, want := range map[string]string{"": "0", "0": "0", "+5": "5", "-1": "18446744073709551615", "18446744073709551615": "18446744073709551615", "007": "7"} {
-		if n, ok := scanCursor([]byte(in)); !ok || fmt.Sprint(n) != want {
-			t.Errorf("%q: %d %v", in, n, ok)
-		}
 	}
 }

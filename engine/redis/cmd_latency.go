@@ -7,21 +7,22 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/latency"
 	"github.com/cachesrv/cachesrv/engine/stat"
 )
 
-func latencyCommands() []*command {
-	const f = admin | noscript | loading | stale | free
+func latencyCommands() []*command.Row {
+	const f = command.Admin | command.NoScript | command.Loading | command.Stale | command.Free
 	shows := []string{"nondeterministic_output", "request_policy:all_nodes", "response_policy:special"}
-	sub := func(name string, arity int, since, syntax, cost, sum string, run func(*client) error) *command {
-		return &command{name: name, arity: arity, flags: f, since: since, syntax: syntax, cost: cost, sum: sum, tips: shows, run: run}
+	sub := func(name string, arity int, since, syntax, cost, sum string, run func(*client) error) *command.Row {
+		return &command.Row{Name: name, Arity: arity, Flags: f, Since: since, Syntax: syntax, Cost: cost, Sum: sum, Tips: shows, Run: server(run)}
 	}
 	reset := sub("reset", -2, "2.8.13", "[event...]", "O(1)", "Resets the samples of events.", cmdLATENCYRESET)
-	reset.tips = []string{"request_policy:all_nodes", "response_policy:all_succeeded"}
+	reset.Tips = []string{"request_policy:all_nodes", "response_policy:all_succeeded"}
 	help := sub("help", 2, "2.8.13", "", "O(1)", "Lists the subcommands.", cmdLATENCYHELP)
-	help.flags, help.tips = loading|stale|free, nil
-	return []*command{{name: "latency", arity: -2, group: "server", since: "2.8.13", cost: "Depends on the subcommand.", sum: "Commands for latency monitoring.", subs: []*command{
+	help.Flags, help.Tips = command.Loading|command.Stale|command.Free, nil
+	return []*command.Row{{Name: "latency", Arity: -2, Group: "server", Since: "2.8.13", Cost: "Depends on the subcommand.", Sum: "Commands for latency monitoring.", Subs: []*command.Row{
 		sub("doctor", 2, "2.8.13", "", "O(1)", "Returns a human-readable latency report.", cmdLATENCYDOCTOR),
 		sub("graph", 3, "2.8.13", "event", "O(1)", "Draws the samples of an event.", cmdLATENCYGRAPH),
 		help,
@@ -35,43 +36,43 @@ func latencyCommands() []*command {
 // LATENCY LATEST
 func cmdLATENCYLATEST(c *client) error {
 	l := &c.e.latency
-	mark, n := len(c.w.Out), 0
+	mark, n := len(c.W.Out), 0
 	for _, name := range l.Names() {
 		list, worst := l.Samples(name)
 		if len(list) == 0 {
 			continue
 		}
 		last := list[len(list)-1]
-		c.array(4)
-		c.bulkString(name)
-		c.integer(last.At)
-		c.integer(last.Ms)
-		c.integer(worst)
+		c.Array(4)
+		c.BulkString(name)
+		c.Integer(last.At)
+		c.Integer(last.Ms)
+		c.Integer(worst)
 		n++
 	}
-	c.arrayAt(mark, n)
+	c.ArrayAt(mark, n)
 	return nil
 }
 
 // LATENCY HISTORY event
 func cmdLATENCYHISTORY(c *client) error {
-	list, _ := c.e.latency.Samples(string(c.args[2]))
-	c.array(len(list))
+	list, _ := c.e.latency.Samples(string(c.Args[2]))
+	c.Array(len(list))
 	for _, s := range list {
-		c.array(2)
-		c.integer(s.At)
-		c.integer(s.Ms)
+		c.Array(2)
+		c.Integer(s.At)
+		c.Integer(s.Ms)
 	}
 	return nil
 }
 
 // LATENCY GRAPH event
 func cmdLATENCYGRAPH(c *client) error {
-	list, worst := c.e.latency.Samples(string(c.args[2]))
+	list, worst := c.e.latency.Samples(string(c.Args[2]))
 	if len(list) == 0 {
-		return errorf("ERR No samples available for event '%s'", cstr(c.args[2], len(c.args[2])))
+		return command.Errorf("ERR No samples available for event '%s'", command.CString(c.Args[2], len(c.Args[2])))
 	}
-	c.verbatim(latency.Draw(string(c.args[2]), list, worst, time.Now().Unix()))
+	c.Verbatim(latency.Draw(string(c.Args[2]), list, worst, time.Now().Unix()))
 	return nil
 }
 
@@ -79,9 +80,9 @@ func cmdLATENCYGRAPH(c *client) error {
 func cmdLATENCYRESET(c *client) error {
 	l, n := &c.e.latency, int64(0)
 	names := l.Names()
-	if len(c.args) > 2 {
+	if len(c.Args) > 2 {
 		names = nil
-		for _, a := range c.args[2:] {
+		for _, a := range c.Args[2:] {
 			names = append(names, string(a))
 		}
 	}
@@ -90,47 +91,47 @@ func cmdLATENCYRESET(c *client) error {
 			n++
 		}
 	}
-	c.integer(n)
+	c.Integer(n)
 	return nil
 }
 
 // LATENCY HISTOGRAM [command …]
 func cmdLATENCYHISTOGRAM(c *client) error {
-	var rows []*command
-	add := func(cmd *command) {
+	var rows []*command.Row
+	add := func(cmd *command.Row) {
 		rows = append(rows, cmd)
-		rows = append(rows, cmd.subs...)
+		rows = append(rows, cmd.Subs...)
 	}
-	if len(c.args) == 2 {
+	if len(c.Args) == 2 {
 		rows = c.e.table.rows
 	}
-	for _, name := range c.args[2:] {
+	for _, name := range c.Args[2:] {
 		if cmd := c.e.table.findFull(name); cmd != nil {
 			add(cmd)
 		}
 	}
 	type measured struct {
-		row *command
+		row *command.Row
 		t   rowTotals
 	}
 	var found []measured
 	for _, row := range rows {
-		if t := c.e.totals(row.id); t.times != nil && t.timed() > 0 {
+		if t := c.e.totals(row.ID); t.times != nil && t.timed() > 0 {
 			found = append(found, measured{row, t})
 		}
 	}
-	c.mapping(len(found))
+	c.Mapping(len(found))
 	for _, m := range found {
-		c.bulkString(m.row.full)
-		c.mapping(2)
-		c.bulkString("calls")
-		c.integer(m.t.timed())
-		c.bulkString("histogram_usec")
+		c.BulkString(m.row.Full)
+		c.Mapping(2)
+		c.BulkString("calls")
+		c.Integer(m.t.timed())
+		c.BulkString("histogram_usec")
 		steps := m.t.doubling()
-		c.mapping(len(steps))
+		c.Mapping(len(steps))
 		for _, s := range steps {
-			c.integer(s.upTo)
-			c.integer(s.calls)
+			c.Integer(s.upTo)
+			c.Integer(s.calls)
 		}
 	}
 	return nil
@@ -194,10 +195,10 @@ func cmdLATENCYDOCTOR(c *client) error {
 	names := l.Names()
 	switch {
 	case l.Threshold.Int() <= 0 && len(names) == 0:
-		c.verbatim("Latency monitoring is disabled. Enable it with \"CONFIG SET latency-monitor-threshold <milliseconds>\".\n")
+		c.Verbatim("Latency monitoring is disabled. Enable it with \"CONFIG SET latency-monitor-threshold <milliseconds>\".\n")
 		return nil
 	case len(names) == 0:
-		c.verbatim("No event exceeded latency-monitor-threshold.\n")
+		c.Verbatim("No event exceeded latency-monitor-threshold.\n")
 		return nil
 	}
 	var b strings.Builder
@@ -210,7 +211,7 @@ func cmdLATENCYDOCTOR(c *client) error {
 		fmt.Fprintf(&b, "%s: %d spikes recorded, average %d ms (mean deviation %d ms), one every %.1f s; all-time maximum %d ms.\n", name, len(list), mean, spread, period, worst)
 		b.WriteString(latencyAdvice[name])
 	}
-	c.verbatim(b.String())
+	c.Verbatim(b.String())
 	return nil
 }
 
@@ -236,7 +237,7 @@ func judge(list []latency.Sample) (mean, spread int64, period float64) {
 
 // LATENCY HELP
 func cmdLATENCYHELP(c *client) error {
-	c.help(
+	c.Help(
 		"DOCTOR", "    Return a human-readable latency report.",
 		"GRAPH <event>", "    Return an ASCII graph of the samples of <event>.",
 		"HISTORY <event>", "    Return the samples of <event>: Unix time and milliseconds.",

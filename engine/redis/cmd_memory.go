@@ -9,53 +9,54 @@ import (
 	"strings"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-func memoryCommands() []*command {
+func memoryCommands() []*command.Row {
 	const anywhere = "request_policy:all_shards"
-	sub := func(name, cost, sum string, run func(*client) error, tips ...string) *command {
-		return &command{name: name, arity: 2, since: "4.0.0", cost: cost, sum: sum, run: run, tips: tips}
+	sub := func(name, cost, sum string, run func(*client) error, tips ...string) *command.Row {
+		return &command.Row{Name: name, Arity: 2, Since: "4.0.0", Cost: cost, Sum: sum, Run: server(run), Tips: tips}
 	}
-	return []*command{
-		{name: "memory", arity: -2, group: "server", since: "4.0.0", cost: "Depends on the subcommand.", sum: "Commands for the use of memory.", subs: []*command{
+	return []*command.Row{
+		{Name: "memory", Arity: -2, Group: "server", Since: "4.0.0", Cost: "Depends on the subcommand.", Sum: "Commands for the use of memory.", Subs: []*command.Row{
 			sub("doctor", "O(1)", "Reports memory problems.", cmdMEMORYDOCTOR, "nondeterministic_output", anywhere, "response_policy:special"),
-			{name: "help", arity: 2, flags: loading | stale | free, since: "4.0.0", cost: "O(1)", sum: "Lists the subcommands.", run: cmdMEMORYHELP},
+			{Name: "help", Arity: 2, Flags: command.Loading | command.Stale | command.Free, Since: "4.0.0", Cost: "O(1)", Sum: "Lists the subcommands.", Run: server(cmdMEMORYHELP)},
 			sub("malloc-stats", "O(1)", "Returns allocator statistics.", cmdMEMORYMALLOCSTATS, "nondeterministic_output", anywhere, "response_policy:special"),
 			sub("purge", "O(N), N being the number of values", "Releases unused memory to the operating system.", cmdMEMORYPURGE, anywhere, "response_policy:all_succeeded"),
 			sub("stats", "O(1)", "Returns a breakdown of memory usage.", cmdMEMORYSTATS, "nondeterministic_output", anywhere, "response_policy:special"),
-			{name: "usage", arity: -3, flags: readonly, keys: keyAt(2, ro), run: cmdMEMORYUSAGE, since: "4.0.0",
-				syntax: `key:key0 ["SAMPLES" count:int]`, cost: "O(1)", sum: "Returns the bytes used by a key and its value."},
+			{Name: "usage", Arity: -3, Flags: command.ReadOnly, Keys: command.KeyAt(2, command.RO), Run: server(cmdMEMORYUSAGE), Since: "4.0.0",
+				Syntax: `key:key0 ["SAMPLES" count:int]`, Cost: "O(1)", Sum: "Returns the bytes used by a key and its value."},
 		}},
 	}
 }
 
 // MEMORY USAGE key [SAMPLES count]
 func cmdMEMORYUSAGE(c *client) error {
-	s := scanner{args: c.args[3:]}
-	for s.more() {
-		v, ok := s.option("samples")
+	s := command.Scanner{Args: c.Args[3:]}
+	for s.More() {
+		v, ok := s.Option("samples")
 		if !ok {
-			return errSyntax
+			return command.ErrSyntax
 		}
-		if n := s.integer(v, errNotInt); s.err == nil && n < 0 {
-			s.fail(errSyntax)
+		if n := s.Integer(v, command.ErrNotInt); s.Err == nil && n < 0 {
+			s.Fail(command.ErrSyntax)
 		}
 	}
-	if s.err != nil {
-		return s.err
+	if s.Err != nil {
+		return s.Err
 	}
-	it := c.tx.Find(c.db, c.keys[0])
+	it := c.Tx.Find(c.DB, c.Keys[0])
 	if !it.Ok() {
-		c.null()
+		c.Null()
 		return nil
 	}
-	c.integer(it.Bytes() + core.SlotBytes)
+	c.Integer(it.Bytes() + core.SlotBytes)
 	return nil
 }
 
 // MEMORY HELP
 func cmdMEMORYHELP(c *client) error {
-	c.help(
+	c.Help(
 		"DOCTOR", "    Report memory problems.",
 		"MALLOC-STATS", "    Return allocator statistics.",
 		"PURGE", "    Release unused memory to the operating system.",
@@ -74,7 +75,7 @@ func part64(a, b int64) float64 {
 
 // MEMORY STATS
 func cmdMEMORYSTATS(c *client) error {
-	e, r := c.e, c.e.reading(c.tx)
+	e, r := c.e, c.e.reading(c.Tx)
 	m, resident, keys := r.memory(), residentBytes(), 0
 	var dbs []int
 	for db := range e.store.Databases() {
@@ -82,14 +83,14 @@ func cmdMEMORYSTATS(c *client) error {
 			dbs, keys = append(dbs, db), keys+n
 		}
 	}
-	c.mapping(27 + len(dbs))
+	c.Mapping(27 + len(dbs))
 	number := func(name string, n int64) {
-		c.bulkString(name)
-		c.integer(n)
+		c.BulkString(name)
+		c.Integer(n)
 	}
 	share := func(name string, v float64) {
-		c.bulkString(name)
-		c.double(v)
+		c.BulkString(name)
+		c.Double(v)
 	}
 	number("peak.allocated", peak(m))
 	number("total.allocated", m.Used)
@@ -102,8 +103,8 @@ func cmdMEMORYSTATS(c *client) error {
 	number("lua.caches", r.scripts().evalTexts)
 	number("functions.caches", r.scripts().functionTexts)
 	for _, db := range dbs {
-		c.bulkString("db." + strconv.Itoa(db))
-		c.mapping(3)
+		c.BulkString("db." + strconv.Itoa(db))
+		c.Mapping(3)
 		number("overhead.hashtable.main", int64(e.store.Len(db))*core.SlotBytes)
 		number("overhead.hashtable.expires", 0) // a mark in the same table
 		number("overhead.hashtable.slot-to-keys", 0)
@@ -136,7 +137,7 @@ func cmdMEMORYDOCTOR(c *client) error {
 	m, resident := c.e.store.Memory(), residentBytes()
 	var found []string
 	if m.Used-m.Startup < little {
-		c.verbatim("There is too little data for a diagnosis.")
+		c.Verbatim("There is too little data for a diagnosis.")
 		return nil
 	}
 	if part64(peak(m), m.Used) > 1.5 {
@@ -152,29 +153,29 @@ func cmdMEMORYDOCTOR(c *client) error {
 		found = append(found, fmt.Sprintf("Clients: their buffers use %s. Check CLIENT LIST for large output buffers, and see the maxmemory-clients setting.", human(clients)))
 	}
 	if len(found) == 0 {
-		c.verbatim("No memory problems detected.")
+		c.Verbatim("No memory problems detected.")
 		return nil
 	}
-	c.verbatim(strings.Join(found, "\n"))
+	c.Verbatim(strings.Join(found, "\n"))
 	return nil
 }
 
 // MEMORY PURGE
 func cmdMEMORYPURGE(c *client) error {
-	purged := c.tx.Outside(func() { // compacting takes the shards one by one, and must not wait for us
+	purged := c.Tx.Outside(func() { // compacting takes the shards one by one, and must not wait for us
 		c.e.store.Compact()
 		debug.FreeOSMemory()
 	})
 	if !purged { // in a transaction
 		c.e.store.CompactSoon()
 	}
-	c.ok()
+	c.OK()
 	return nil
 }
 
 // MEMORY MALLOC-STATS
 func cmdMEMORYMALLOCSTATS(c *client) error {
-	c.verbatim(c.e.memoryMap())
+	c.Verbatim(c.e.memoryMap())
 	return nil
 }
 

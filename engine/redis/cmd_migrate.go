@@ -8,19 +8,20 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
-func migrateCommands() []*command {
-	const a = rw | reads | deletes
-	return []*command{
-		{name: "migrate", arity: -6, flags: write, cats: catKeyspace | catDangerous, run: cmdMIGRATE, tips: []string{"nondeterministic_output"}, group: "generic", since: "2.6.0",
-			keys: []keySpec{{access: a, first: 3, step: 1, find: migrateOne}, {access: a | incomplete, keyword: "keys", first: -2, last: -1, step: 1, find: migrateKeys}},
-			syntax: `host port:int key_or_empty_string:<key:key0 | empty_string=> destination-db:int timeout:int [COPY]^3.0.0 [REPLACE]^3.0.0 ` +
+func migrateCommands() []*command.Row {
+	const a = command.RW | command.Reads | command.Deletes
+	return []*command.Row{
+		{Name: "migrate", Arity: -6, Flags: command.Write, Cats: command.CatKeyspace | command.CatDangerous, Run: server(cmdMIGRATE), Tips: []string{"nondeterministic_output"}, Group: "generic", Since: "2.6.0",
+			Keys: []command.KeySpec{{Access: a, First: 3, Step: 1, Find: migrateOne}, {Access: a | command.Incomplete, Keyword: "keys", First: -2, Last: -1, Step: 1, Find: migrateKeys}},
+			Syntax: `host port:int key_or_empty_string:<key:key0 | empty_string=> destination-db:int timeout:int [COPY]^3.0.0 [REPLACE]^3.0.0 ` +
 				`[authentication:<"AUTH" password^4.0.7 | username_password:{"AUTH2" username password}^6.0.0>] ["KEYS" key:key1...]^3.0.6`,
-			cost: "DUMP and DEL on the source and RESTORE on the target for each key, plus O(N) for the transfer.",
-			past: []change{{"3.0.0", "`COPY` and `REPLACE`."}, {"3.0.6", "`KEYS`."}, {"4.0.7", "`AUTH`."}, {"6.0.0", "`AUTH2`."}},
-			sum:  "Moves keys to another server."},
+			Cost: "DUMP and DEL on the source and RESTORE on the target for each key, plus O(N) for the transfer.",
+			Past: []command.Change{{"3.0.0", "`COPY` and `REPLACE`."}, {"3.0.6", "`KEYS`."}, {"4.0.7", "`AUTH`."}, {"6.0.0", "`AUTH2`."}},
+			Sum:  "Moves keys to another server."},
 	}
 }
 
@@ -33,31 +34,31 @@ type migrateOptions struct {
 
 // parse reads what follows the timeout, and marks the secrets in it. It goes on behind a mistake, for there may be a password further on.
 func (o *migrateOptions) parse(c *client) (err error) {
-	args := c.args
+	args := c.Args
 	for i := 6; i < len(args); i++ {
 		left := len(args) - 1 - i
 		switch {
-		case equalFold(args[i], "copy"):
+		case command.EqualFold(args[i], "copy"):
 			o.copy = true
-		case equalFold(args[i], "replace"):
+		case command.EqualFold(args[i], "replace"):
 			o.replace = true
-		case equalFold(args[i], "auth") && left >= 1:
+		case command.EqualFold(args[i], "auth") && left >= 1:
 			o.to.login, o.to.user, o.to.password = 1, "", string(args[i+1])
 			c.redact(i + 1)
 			i++
-		case equalFold(args[i], "auth2") && left >= 2:
+		case command.EqualFold(args[i], "auth2") && left >= 2:
 			o.to.login, o.to.user, o.to.password = 2, string(args[i+1]), string(args[i+2])
 			c.redact(i + 1)
 			c.redact(i + 2)
 			i += 2
-		case equalFold(args[i], "keys"):
+		case command.EqualFold(args[i], "keys"):
 			if err == nil && len(args[3]) != 0 {
 				err = errMigrateKeys
 			}
 			o.keys = i
 			return err
 		case err == nil:
-			err = errSyntax
+			err = command.ErrSyntax
 		}
 	}
 	return err
@@ -67,11 +68,11 @@ func (o *migrateOptions) parse(c *client) (err error) {
 func keysWord(args [][]byte) int {
 	for i := 6; i < len(args); i++ {
 		switch {
-		case equalFold(args[i], "auth"):
+		case command.EqualFold(args[i], "auth"):
 			i++
-		case equalFold(args[i], "auth2"):
+		case command.EqualFold(args[i], "auth2"):
 			i += 2
-		case equalFold(args[i], "keys"):
+		case command.EqualFold(args[i], "keys"):
 			return i
 		}
 	}
@@ -103,11 +104,11 @@ func cmdMIGRATE(c *client) error {
 	if err := o.parse(c); err != nil {
 		return err
 	}
-	timeout, err := integer(c.args[5])
+	timeout, err := command.Integer(c.Args[5])
 	if err != nil {
 		return err
 	}
-	db, err := integer(c.args[4])
+	db, err := command.Integer(c.Args[4])
 	if err != nil {
 		return err
 	}
@@ -119,16 +120,16 @@ func cmdMIGRATE(c *client) error {
 		first = o.keys + 1
 	}
 	var there []int // which of the keys are, by their place among c.keys
-	for i := range c.keys {
-		if c.read(i).Ok() {
+	for i := range c.Keys {
+		if c.Read(i).Ok() {
 			there = append(there, i)
 		}
 	}
 	if len(there) == 0 {
-		c.status("NOKEY")
+		c.Status("NOKEY")
 		return nil
 	}
-	o.to.host, o.to.port = string(c.args[1]), string(c.args[2])
+	o.to.host, o.to.port = string(c.Args[1]), string(c.Args[2])
 	m, err := c.e.migrateTo(o.to, db, time.Duration(timeout)*time.Millisecond)
 	if err != nil {
 		return err
@@ -145,7 +146,7 @@ func cmdMIGRATE(c *client) error {
 	if err != nil {
 		return err
 	}
-	c.ok()
+	c.OK()
 	return nil
 }
 
@@ -153,24 +154,24 @@ func cmdMIGRATE(c *client) error {
 // Redis and Valkey cannot read each other's hashes with field TTLs, so one that is refused for its format is sent again
 // in the other format.
 func (c *client) sendKeys(m *migration, there []int, replace bool) (taken []bool, answered bool, err error) {
-	w := writers.Get().(*rdb.Writer)
+	w := command.Writers.Get().(*rdb.Writer)
 	defer func() {
 		if cap(w.Out) > keepReply {
 			w.Out = nil
 		}
-		writers.Put(w)
+		command.Writers.Put(w)
 	}()
 	send := func(i int, otherFormat bool) {
-		it, ttl := c.tx.Find(c.db, c.keys[i]), int64(0)
+		it, ttl := c.Tx.Find(c.DB, c.Keys[i]), int64(0)
 		if at := it.ExpireAt(); at > 0 {
-			ttl = max(at-c.tx.Now(), 1)
+			ttl = max(at-c.Tx.Now(), 1)
 		}
 		if w.Out = w.Out[:0]; otherFormat {
-			c.writePayloadFor(w, it, !c.e.dumpsForValkey())
+			c.WritePayloadFor(w, it, !c.Server.DumpsForValkey())
 		} else {
-			c.writePayload(w, it)
+			c.WritePayload(w, it)
 		}
-		m.restore(c.keys[i].Name, ttl, w.Out, replace)
+		m.restore(c.Keys[i].Name, ttl, w.Out, replace)
 	}
 	for _, i := range there {
 		send(i, false)
@@ -179,7 +180,7 @@ func (c *client) sendKeys(m *migration, there []int, replace bool) (taken []bool
 	if err == nil {
 		var again []int // by their place in there
 		for n, i := range there {
-			if refusesFormat(refusals[n]) && c.tx.Find(c.db, c.keys[i]).Timed() {
+			if refusesFormat(refusals[n]) && c.Tx.Find(c.DB, c.Keys[i]).Timed() {
 				send(i, true)
 				again = append(again, n)
 			}
@@ -197,7 +198,7 @@ func (c *client) sendKeys(m *migration, there []int, replace bool) (taken []bool
 			continue
 		}
 		if refusesFormat(refusal) {
-			refusal += fmt.Sprintf(" (key %.200q)", c.keys[there[n]].Name)
+			refusal += fmt.Sprintf(" (key %.200q)", c.Keys[there[n]].Name)
 		}
 		err = targetError(refusal)
 	}
@@ -206,23 +207,23 @@ func (c *client) sendKeys(m *migration, there []int, replace bool) (taken []bool
 
 // refusesFormat reports whether an error of RESTORE means that the target cannot read the payload.
 func refusesFormat(refusal string) bool {
-	return strings.HasPrefix(refusal, errPayload.Error()) || strings.HasPrefix(refusal, errBadData.Error())
+	return strings.HasPrefix(refusal, command.ErrPayload.Error()) || strings.HasPrefix(refusal, command.ErrBadData.Error())
 }
 
 // dropMigrated deletes the keys that the other server has taken.
 func (c *client) dropMigrated(there []int, taken []bool, first int) {
-	defer c.asMigration()()
+	defer c.AsMigration()()
 	words := [][]byte{[]byte("DEL")}
 	for n, i := range there {
-		if n < len(taken) && taken[n] && c.tx.Delete(c.db, c.keys[i]) {
-			c.event(classGeneric, "del", c.keys[i])
-			words = append(words, c.args[first+i])
+		if n < len(taken) && taken[n] && c.Tx.Delete(c.DB, c.Keys[i]) {
+			c.Event(command.ClassGeneric, "del", c.Keys[i])
+			words = append(words, c.Args[first+i])
 		}
 	}
 	if n := len(words) - 1; n > 0 {
-		c.changed(n)
-		if c.tx.Journalling() {
-			c.record(words...)
+		c.Changed(n)
+		if c.Tx.Journalling() {
+			c.Record(words...)
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/streams"
 )
 
 func TestNewerCommands(t *testing.T) {
@@ -133,7 +134,7 @@ func TestClaimOfTheOldest(t *testing.T) {
 	for round := range 50 {
 		entries, most := rnd.IntN(40), 6
 		if round == 0 {
-			entries, most = 3*claimsKept, claimsKept*3/2
+			entries, most = 3*streams.ClaimsKept, streams.ClaimsKept*3/2
 		}
 		c.do("DEL", "x")
 		c.do("XGROUP", "CREATE", "x", "g", "0", "MKSTREAM")

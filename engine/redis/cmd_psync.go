@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
@@ -20,11 +21,11 @@ type streamWish struct {
 
 // PSYNC replicationid offset [FAILOVER]
 func cmdPSYNC(c *client) error {
-	next, ok := resp.ParseInt(c.args[2])
+	next, ok := resp.ParseInt(c.Args[2])
 	if !ok {
-		return errNotInt
+		return command.ErrNotInt
 	}
-	return c.giveData(streamWish{id: string(c.args[1]), next: next, psync: true, takeOver: len(c.args) > 3 && equalFold(c.args[3], "failover")})
+	return c.giveData(streamWish{id: string(c.Args[1]), next: next, psync: true, takeOver: len(c.Args) > 3 && command.EqualFold(c.Args[3], "failover")})
 }
 
 // SYNC
@@ -46,12 +47,12 @@ func (c *client) giveData(from streamWish) error {
 			return errOtherData
 		}
 		if fault := e.follower.fault(); fault != "" {
-			return replyError("ERR this replica cannot be promoted: " + fault)
+			return command.ReplyError("ERR this replica cannot be promoted: " + fault)
 		}
 	} else if err := e.mayGive(c.wish.restore); err != nil {
 		return err
 	}
-	if len(c.w.Out) > 0 || c.conn.Stats().OutPending > 0 {
+	if len(c.W.Out) > 0 || c.conn.Stats().OutPending > 0 {
 		return errPendingOutput
 	}
 	if c.wish.only {
@@ -112,7 +113,7 @@ func (r *replicas) admit(l *replicaLink, from streamWish) error {
 			promote = e.cluster.takeOver
 		}
 		if err := promote(); err != nil {
-			return replyError("ERR " + err.Error())
+			return command.ReplyError("ERR " + err.Error())
 		}
 	}
 	r.stream.Lock()

@@ -6,42 +6,43 @@ import (
 	"github.com/puzpuzpuz/xsync/v3"
 
 	"github.com/cachesrv/cachesrv/engine/redis/glob"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-func pubsubCommands() []*command {
-	const listen = pubsub | noscript | loading | stale | free | listener
-	const ask = pubsub | loading | stale | free
-	shards := []keySpec{{access: notKey, first: 1, last: -1, step: 1}}
-	return []*command{
-		{name: "publish", arity: 3, flags: ask | fast | mayReplicate, channels: oneChannel, run: cmdPUBLISH,
-			group: "pubsub", since: "2.0.0", syntax: "channel message", cost: "O(N+M), N being the number of the channel's subscribers, M that of all patterns",
-			sum: "Sends a message to the subscribers of a channel."},
-		{name: "spublish", arity: 3, flags: ask | fast | mayReplicate, keys: oneKey(notKey), channels: oneChannel, run: cmdSPUBLISH,
-			group: "pubsub", since: "7.0.0", syntax: "shardchannel message", cost: "O(N), N being the number of subscribers",
-			sum: "Sends a message to the subscribers of a shard channel."},
-		{name: "subscribe", arity: -2, flags: listen, channels: allChannels, run: cmdSUBSCRIBE,
-			group: "pubsub", since: "2.0.0", syntax: "channel...", cost: "O(N), N being the number of channels", sum: "Subscribes to channels."},
-		{name: "psubscribe", arity: -2, flags: listen, channels: channelPatterns, run: cmdPSUBSCRIBE,
-			group: "pubsub", since: "2.0.0", syntax: "pattern:{pattern:pattern}...", cost: "O(N), N being the number of patterns", sum: "Subscribes to all channels whose names match patterns."},
-		{name: "ssubscribe", arity: -2, flags: listen, keys: shards, channels: allChannels, run: cmdSSUBSCRIBE,
-			group: "pubsub", since: "7.0.0", syntax: "shardchannel...", cost: "O(N), N being the number of channels", sum: "Subscribes to shard channels."},
-		{name: "unsubscribe", arity: -1, flags: listen, run: cmdUNSUBSCRIBE,
-			group: "pubsub", since: "2.0.0", syntax: "[channel...]", cost: "O(N), N being the number of channels", sum: "Ends subscriptions to channels."},
-		{name: "punsubscribe", arity: -1, flags: listen, run: cmdPUNSUBSCRIBE,
-			group: "pubsub", since: "2.0.0", syntax: "[pattern:pattern...]", cost: "O(N), N being the number of patterns", sum: "Ends subscriptions to patterns."},
-		{name: "sunsubscribe", arity: -1, flags: listen, keys: shards, run: cmdSUNSUBSCRIBE,
-			group: "pubsub", since: "7.0.0", syntax: "[shardchannel...]", cost: "O(N), N being the number of channels", sum: "Ends subscriptions to shard channels."},
-		{name: "pubsub", arity: -2, group: "pubsub", since: "2.8.0", sum: "Commands that inspect Pub/Sub subscriptions.", cost: "Depends on the subcommand.", subs: []*command{
-			{name: "channels", arity: -2, flags: ask, run: cmdPUBSUBCHANNELS, since: "2.8.0", syntax: "[pattern:pattern]",
-				cost: "O(N), N being the number of channels with subscribers", sum: "Lists the channels that have subscribers."},
-			{name: "numpat", arity: 2, flags: ask, run: cmdPUBSUBNUMPAT, since: "2.8.0", cost: "O(1)", sum: "Counts the patterns that have subscribers."},
-			{name: "numsub", arity: -2, flags: ask, run: cmdPUBSUBNUMSUB, since: "2.8.0", syntax: "[channel...]",
-				cost: "O(N), N being the number of channels named", sum: "Counts the subscribers of channels."},
-			{name: "shardchannels", arity: -2, flags: ask, run: cmdPUBSUBSHARDCHANNELS, since: "7.0.0", syntax: "[pattern:pattern]",
-				cost: "O(N), N being the number of shard channels with subscribers", sum: "Lists the shard channels that have subscribers."},
-			{name: "shardnumsub", arity: -2, flags: ask, run: cmdPUBSUBSHARDNUMSUB, since: "7.0.0", syntax: "[shardchannel...]",
-				cost: "O(N), N being the number of channels named", sum: "Counts the subscribers of shard channels."},
-			{name: "help", arity: 2, flags: loading | stale | free, run: cmdPUBSUBHELP, since: "6.2.0", cost: "O(1)", sum: "Lists the subcommands."},
+func pubsubCommands() []*command.Row {
+	const listen = command.PubSub | command.NoScript | command.Loading | command.Stale | command.Free | command.Listener
+	const ask = command.PubSub | command.Loading | command.Stale | command.Free
+	shards := []command.KeySpec{{Access: command.NotKey, First: 1, Last: -1, Step: 1}}
+	return []*command.Row{
+		{Name: "publish", Arity: 3, Flags: ask | command.Fast | command.MayReplicate, Channels: command.OneChannel, Run: server(cmdPUBLISH),
+			Group: "pubsub", Since: "2.0.0", Syntax: "channel message", Cost: "O(N+M), N being the number of the channel's subscribers, M that of all patterns",
+			Sum: "Sends a message to the subscribers of a channel."},
+		{Name: "spublish", Arity: 3, Flags: ask | command.Fast | command.MayReplicate, Keys: command.OneKey(command.NotKey), Channels: command.OneChannel, Run: server(cmdSPUBLISH),
+			Group: "pubsub", Since: "7.0.0", Syntax: "shardchannel message", Cost: "O(N), N being the number of subscribers",
+			Sum: "Sends a message to the subscribers of a shard channel."},
+		{Name: "subscribe", Arity: -2, Flags: listen, Channels: command.AllChannels, Run: server(cmdSUBSCRIBE),
+			Group: "pubsub", Since: "2.0.0", Syntax: "channel...", Cost: "O(N), N being the number of channels", Sum: "Subscribes to channels."},
+		{Name: "psubscribe", Arity: -2, Flags: listen, Channels: command.ChannelPatterns, Run: server(cmdPSUBSCRIBE),
+			Group: "pubsub", Since: "2.0.0", Syntax: "pattern:{pattern:pattern}...", Cost: "O(N), N being the number of patterns", Sum: "Subscribes to all channels whose names match patterns."},
+		{Name: "ssubscribe", Arity: -2, Flags: listen, Keys: shards, Channels: command.AllChannels, Run: server(cmdSSUBSCRIBE),
+			Group: "pubsub", Since: "7.0.0", Syntax: "shardchannel...", Cost: "O(N), N being the number of channels", Sum: "Subscribes to shard channels."},
+		{Name: "unsubscribe", Arity: -1, Flags: listen, Run: server(cmdUNSUBSCRIBE),
+			Group: "pubsub", Since: "2.0.0", Syntax: "[channel...]", Cost: "O(N), N being the number of channels", Sum: "Ends subscriptions to channels."},
+		{Name: "punsubscribe", Arity: -1, Flags: listen, Run: server(cmdPUNSUBSCRIBE),
+			Group: "pubsub", Since: "2.0.0", Syntax: "[pattern:pattern...]", Cost: "O(N), N being the number of patterns", Sum: "Ends subscriptions to patterns."},
+		{Name: "sunsubscribe", Arity: -1, Flags: listen, Keys: shards, Run: server(cmdSUNSUBSCRIBE),
+			Group: "pubsub", Since: "7.0.0", Syntax: "[shardchannel...]", Cost: "O(N), N being the number of channels", Sum: "Ends subscriptions to shard channels."},
+		{Name: "pubsub", Arity: -2, Group: "pubsub", Since: "2.8.0", Sum: "Commands that inspect Pub/Sub subscriptions.", Cost: "Depends on the subcommand.", Subs: []*command.Row{
+			{Name: "channels", Arity: -2, Flags: ask, Run: server(cmdPUBSUBCHANNELS), Since: "2.8.0", Syntax: "[pattern:pattern]",
+				Cost: "O(N), N being the number of channels with subscribers", Sum: "Lists the channels that have subscribers."},
+			{Name: "numpat", Arity: 2, Flags: ask, Run: server(cmdPUBSUBNUMPAT), Since: "2.8.0", Cost: "O(1)", Sum: "Counts the patterns that have subscribers."},
+			{Name: "numsub", Arity: -2, Flags: ask, Run: server(cmdPUBSUBNUMSUB), Since: "2.8.0", Syntax: "[channel...]",
+				Cost: "O(N), N being the number of channels named", Sum: "Counts the subscribers of channels."},
+			{Name: "shardchannels", Arity: -2, Flags: ask, Run: server(cmdPUBSUBSHARDCHANNELS), Since: "7.0.0", Syntax: "[pattern:pattern]",
+				Cost: "O(N), N being the number of shard channels with subscribers", Sum: "Lists the shard channels that have subscribers."},
+			{Name: "shardnumsub", Arity: -2, Flags: ask, Run: server(cmdPUBSUBSHARDNUMSUB), Since: "7.0.0", Syntax: "[shardchannel...]",
+				Cost: "O(N), N being the number of channels named", Sum: "Counts the subscribers of shard channels."},
+			{Name: "help", Arity: 2, Flags: command.Loading | command.Stale | command.Free, Run: server(cmdPUBSUBHELP), Since: "6.2.0", Cost: "O(1)", Sum: "Lists the subcommands."},
 		}},
 	}
 }
@@ -52,16 +53,16 @@ func cmdPUBLISH(c *client) error {
 		return err
 	}
 	n := 0
-	if c.denyBlocking { // others' locks are held: the message goes out with the events of what was done before it
-		n = c.e.registry.reach(c.args[1], false)
-		c.e.events.addMessage(c.args[1], c.args[2], false)
+	if c.DenyBlocking { // others' locks are held: the message goes out with the events of what was done before it
+		n = c.e.registry.reach(c.Args[1], false)
+		c.e.shared.Events.AddMessage(c.Args[1], c.Args[2], false)
 	} else {
-		n = c.e.registry.publish(c.args[1], c.args[2])
+		n = c.e.registry.Publish(c.Args[1], c.Args[2])
 	}
 	if c.e.cluster.on {
-		c.e.cluster.spread(castAll, c.args[1], c.args[2])
+		c.e.cluster.spread(castAll, c.Args[1], c.Args[2])
 	}
-	c.integer(int64(n))
+	c.Integer(int64(n))
 	return nil
 }
 
@@ -71,19 +72,19 @@ func cmdSPUBLISH(c *client) error {
 		return err
 	}
 	n := 0
-	if c.denyBlocking {
-		n = c.e.registry.reach(c.args[1], true)
-		c.e.events.addMessage(c.args[1], c.args[2], true)
+	if c.DenyBlocking {
+		n = c.e.registry.reach(c.Args[1], true)
+		c.e.shared.Events.AddMessage(c.Args[1], c.Args[2], true)
 	} else {
-		n = c.e.registry.publishShard(c.args[1], c.args[2])
+		n = c.e.registry.PublishShard(c.Args[1], c.Args[2])
 		if c.counts {
-			c.spread += n * wireBytes([]byte("smessage"), c.args[1], c.args[2])
+			c.spread += n * wireBytes([]byte("smessage"), c.Args[1], c.Args[2])
 		}
 	}
 	if c.e.cluster.on {
-		c.e.cluster.spread(castShard, c.args[1], c.args[2])
+		c.e.cluster.spread(castShard, c.Args[1], c.Args[2])
 	}
-	c.integer(int64(n))
+	c.Integer(int64(n))
 	return nil
 }
 
@@ -94,11 +95,11 @@ func (c *client) passOn() error {
 	switch {
 	case e.cluster.on || !e.replicas.fed.Load() || e.group.idle(e.alert.Load()):
 	case c.script != nil || c.multi != nil && c.multi.running:
-		c.journal(c.args)
+		c.Journal(c.Args)
 	case !c.entered:
 		return errHeld // only who is in the store knows whose the stream is
-	case c.tx.Journalling():
-		e.changelog.Message(c.db, c.byOwnName(c.args))
+	case c.Tx.Journalling():
+		e.changelog.Message(c.DB, c.byOwnName(c.Args))
 	}
 	return nil
 }
@@ -113,7 +114,7 @@ func cmdPSUBSCRIBE(c *client) error { return c.subscribeTo(toPatterns) }
 func cmdSSUBSCRIBE(c *client) error { return c.subscribeTo(toShards) }
 
 func (c *client) subscribeTo(k kind) error {
-	for _, name := range c.args[1:] {
+	for _, name := range c.Args[1:] {
 		c.subscribe(k, name)
 	}
 	return nil
@@ -129,11 +130,11 @@ func cmdPUNSUBSCRIBE(c *client) error { return c.unsubscribeFrom(toPatterns) }
 func cmdSUNSUBSCRIBE(c *client) error { return c.unsubscribeFrom(toShards) }
 
 func (c *client) unsubscribeFrom(k kind) error {
-	if len(c.args) == 1 {
+	if len(c.Args) == 1 {
 		c.unsubscribeAll(k)
 		return nil
 	}
-	for _, name := range c.args[1:] {
+	for _, name := range c.Args[1:] {
 		c.unsubscribe(k, name)
 	}
 	return nil
@@ -146,24 +147,24 @@ func cmdPUBSUBCHANNELS(c *client) error { return c.listChannels(c.e.registry.cha
 func cmdPUBSUBSHARDCHANNELS(c *client) error { return c.listChannels(c.e.registry.shards) }
 
 func (c *client) listChannels(m *xsync.MapOf[string, *channel]) error {
-	if len(c.args) > 3 {
-		return errSubcommand(c)
+	if len(c.Args) > 3 {
+		return command.ErrSubcommand(&c.Context)
 	}
-	mark, n := c.openArray(), 0
+	mark, n := c.OpenArray(), 0
 	m.Range(func(name string, _ *channel) bool {
-		if len(c.args) < 3 || glob.Match(c.args[2], []byte(name)) {
-			c.bulkString(name)
+		if len(c.Args) < 3 || glob.Match(c.Args[2], []byte(name)) {
+			c.BulkString(name)
 			n++
 		}
 		return true
 	})
-	c.closeArray(mark, n)
+	c.CloseArray(mark, n)
 	return nil
 }
 
 // PUBSUB NUMPAT
 func cmdPUBSUBNUMPAT(c *client) error {
-	c.integer(int64(c.e.registry.patterns.size.Load()))
+	c.Integer(int64(c.e.registry.patterns.size.Load()))
 	return nil
 }
 
@@ -174,17 +175,17 @@ func cmdPUBSUBNUMSUB(c *client) error { return c.countSubscribers(c.e.registry.c
 func cmdPUBSUBSHARDNUMSUB(c *client) error { return c.countSubscribers(c.e.registry.shards) }
 
 func (c *client) countSubscribers(m *xsync.MapOf[string, *channel]) error {
-	c.array(2 * len(c.args[2:]))
-	for _, name := range c.args[2:] {
-		c.bulk(name)
-		c.integer(int64(c.e.registry.subscribers(m, name)))
+	c.Array(2 * len(c.Args[2:]))
+	for _, name := range c.Args[2:] {
+		c.Bulk(name)
+		c.Integer(int64(c.e.registry.subscribers(m, name)))
 	}
 	return nil
 }
 
 // PUBSUB HELP
 func cmdPUBSUBHELP(c *client) error {
-	c.help(
+	c.Help(
 		"CHANNELS [<pattern>]",
 		"    Lists the channels that have subscribers and match the pattern (default: all).",
 		"NUMPAT",

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cachesrv/cachesrv/config"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
@@ -31,63 +32,63 @@ type replicaWish struct {
 
 // REPLCONF [option value …]
 func cmdREPLCONF(c *client) error {
-	if len(c.args)%2 == 0 {
-		return errSyntax
+	if len(c.Args)%2 == 0 {
+		return command.ErrSyntax
 	}
-	for args := c.args[1:]; len(args) > 0; args = args[2:] {
+	for args := c.Args[1:]; len(args) > 0; args = args[2:] {
 		name, v := args[0], args[1]
 		switch {
-		case equalFold(name, "listening-port"):
+		case command.EqualFold(name, "listening-port"):
 			port, ok := resp.ParseInt(v)
 			if !ok {
-				return errNotInt
+				return command.ErrNotInt
 			}
 			c.wish.port = int(port)
-		case equalFold(name, "ip-address"):
+		case command.EqualFold(name, "ip-address"):
 			if len(v) > longestAddress {
-				return errorf("ERR REPLCONF ip-address provided by replica instance is too long: %d bytes", len(v))
+				return command.Errorf("ERR REPLCONF ip-address provided by replica instance is too long: %d bytes", len(v))
 			}
 			c.wish.address = string(v)
-		case equalFold(name, "capa"): // servers say more than we know
-			c.wish.mark = c.wish.mark || equalFold(v, "eof")
-			c.wish.psync2 = c.wish.psync2 || equalFold(v, "psync2")
-			c.wish.timed = c.wish.timed || equalFold(v, "rdb12")
-			c.wish.redis8 = c.wish.redis8 || equalFold(v, "rdb-channel-repl")
-			c.wish.restore = c.wish.restore || equalFold(v, "restore")
-		case equalFold(name, "version"): // only Valkey has come as far as 9; this server says so too, and what it can besides
+		case command.EqualFold(name, "capa"): // servers say more than we know
+			c.wish.mark = c.wish.mark || command.EqualFold(v, "eof")
+			c.wish.psync2 = c.wish.psync2 || command.EqualFold(v, "psync2")
+			c.wish.timed = c.wish.timed || command.EqualFold(v, "rdb12")
+			c.wish.redis8 = c.wish.redis8 || command.EqualFold(v, "rdb-channel-repl")
+			c.wish.restore = c.wish.restore || command.EqualFold(v, "restore")
+		case command.EqualFold(name, "version"): // only Valkey has come as far as 9; this server says so too, and what it can besides
 			major, _, _ := strings.Cut(string(v), ".")
 			n, _ := strconv.Atoi(major)
 			c.wish.valkey, c.wish.versioned = n >= 9 && !c.wish.timed, true
-		case equalFold(name, "ack"):
+		case command.EqualFold(name, "ack"):
 			return c.acknowledge(args)
-		case equalFold(name, "getack"):
+		case command.EqualFold(name, "getack"):
 			return nil // only in the stream, where it is for the replica
-		case equalFold(name, "rdb-only"):
+		case command.EqualFold(name, "rdb-only"):
 			switch n, ok := resp.ParseInt(v); {
 			case !ok:
-				return errNotInt
+				return command.ErrNotInt
 			case n < 0 || n > 1:
-				return replyError("ERR value is out of range, value must between 0 and 1")
+				return command.ReplyError("ERR value is out of range, value must between 0 and 1")
 			default:
 				c.wish.only = n == 1
 			}
-		case equalFold(name, "rdb-filter-only"):
+		case command.EqualFold(name, "rdb-filter-only"):
 			parts, err := config.SplitWords(string(v))
 			if err != nil {
-				return replyError("ERR Missing rdb-filter-only values")
+				return command.ReplyError("ERR Missing rdb-filter-only values")
 			}
 			c.wish.filtered, c.wish.functions = true, false
 			for _, part := range parts {
 				if !strings.EqualFold(part, "functions") {
-					return errorf("ERR Unsupported rdb-filter-only option: %s", part)
+					return command.Errorf("ERR Unsupported rdb-filter-only option: %s", part)
 				}
 				c.wish.functions = true
 			}
 		default:
-			return errorf("ERR Unrecognized REPLCONF option: %s", cstr(name, len(name)))
+			return command.Errorf("ERR Unrecognized REPLCONF option: %s", command.CString(name, len(name)))
 		}
 	}
-	c.ok()
+	c.OK()
 	return nil
 }
 
@@ -104,7 +105,7 @@ func (c *client) acknowledge(args [][]byte) error {
 		return nil
 	}
 	synced := int64(0)
-	if len(args) >= 4 && equalFold(args[2], "fack") {
+	if len(args) >= 4 && command.EqualFold(args[2], "fack") {
 		synced, _ = resp.ParseInt(args[3])
 	}
 	c.link.acknowledged(uint64(written), uint64(max(synced, 0)))

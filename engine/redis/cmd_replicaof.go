@@ -5,16 +5,17 @@ package redis
 import (
 	"strings"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
-func replicaofCommands() []*command {
-	const order = admin | noscript | stale | noAsyncLoading | free
+func replicaofCommands() []*command.Row {
+	const order = command.Admin | command.NoScript | command.Stale | command.NoAsyncLoading | command.Free
 	const host = `args:<host-port:{host port:int} | no-one:{NO ONE}>`
-	return []*command{
-		{name: "replicaof", arity: 3, flags: order, group: "server", since: "5.0.0", syntax: host, cost: "O(1)", sum: "Makes the server a replica, or a master again.", run: cmdREPLICAOF},
-		{name: "slaveof", arity: 3, flags: order, group: "server", since: "1.0.0", syntax: host, cost: "O(1)", gone: deprecation{"5.0.0", "`REPLICAOF`"}, run: cmdREPLICAOF,
-			sum: "Makes the server a replica, or a master again."},
+	return []*command.Row{
+		{Name: "replicaof", Arity: 3, Flags: order, Group: "server", Since: "5.0.0", Syntax: host, Cost: "O(1)", Sum: "Makes the server a replica, or a master again.", Run: server(cmdREPLICAOF)},
+		{Name: "slaveof", Arity: 3, Flags: order, Group: "server", Since: "1.0.0", Syntax: host, Cost: "O(1)", Gone: command.Deprecation{"5.0.0", "`REPLICAOF`"}, Run: server(cmdREPLICAOF),
+			Sum: "Makes the server a replica, or a master again."},
 	}
 }
 
@@ -22,14 +23,14 @@ func replicaofCommands() []*command {
 func cmdREPLICAOF(c *client) error {
 	e, by := c.e, addr(c.conn.Remote())
 	if e.replicas.hand.waits() {
-		return replyError("ERR REPLICAOF not allowed while failing over.")
+		return command.ReplyError("ERR REPLICAOF not allowed while failing over.")
 	}
 	promote := e.follower.promote
 	switch {
 	case e.cluster.follows.Load():
 		promote = e.cluster.takeOver
 	case e.cluster.on:
-		return replyError("ERR REPLICAOF not allowed in cluster mode.")
+		return command.ReplyError("ERR REPLICAOF not allowed in cluster mode.")
 	case e.group.on:
 		return errGroupDecides
 	}
@@ -39,26 +40,26 @@ func cmdREPLICAOF(c *client) error {
 	// Who is about to follow another one, or nobody, still follows: that is waited for.
 	host, port, follows := e.follower.primary()
 	changes := c.multi != nil && len(c.multi.after) > 0 // by the same transaction
-	if equalFold(c.args[1], "no") && equalFold(c.args[2], "one") {
+	if command.EqualFold(c.Args[1], "no") && command.EqualFold(c.Args[2], "one") {
 		if follows || changes {
 			c.changeRole(promote)
 			e.log.Info("MASTER MODE enabled", "by", by)
 		}
-		c.ok()
+		c.OK()
 		return nil
 	}
-	n, ok := resp.ParseInt(c.args[2])
+	n, ok := resp.ParseInt(c.Args[2])
 	if !ok || n < 0 || n > 65535 {
-		return replyError("ERR Invalid master port")
+		return command.ReplyError("ERR Invalid master port")
 	}
-	name := string(c.args[1])
+	name := string(c.Args[1])
 	if follows && !changes && strings.EqualFold(name, host) && int(n) == port && !e.follower.leaves() {
-		c.status("OK Already connected to specified master")
+		c.Status("OK Already connected to specified master")
 		return nil
 	}
 	c.changeRole(func() error { return e.follower.replicateFrom(name, int(n), false, nil) })
 	e.log.Info("REPLICAOF enabled", "primary", name, "port", n, "by", by)
-	c.ok()
+	c.OK()
 	return nil
 }
 
@@ -72,7 +73,7 @@ func (c *client) changeRole(f func() error) {
 	}
 	if !c.entered {
 		run()
-	} else if !c.tx.Outside(run) {
+	} else if !c.Tx.Outside(run) {
 		c.multi.after = append(c.multi.after, run)
 	}
 }

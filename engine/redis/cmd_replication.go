@@ -2,17 +2,19 @@
 
 package redis
 
-func replicationCommands() []*command {
-	return []*command{
-		{name: "failover", arity: -1, flags: admin | noscript | stale | free, group: "server", since: "6.2.0", run: cmdFAILOVER,
-			syntax: `["TO" target:{host port:int [FORCE]}] [ABORT] ["TIMEOUT" milliseconds:int]`, cost: "O(1)", sum: "Starts a coordinated failover to a replica."},
-		{name: "psync", arity: -3, flags: admin | noscript | noAsyncLoading | noMulti | free, group: "server", since: "2.8.0", run: cmdPSYNC,
-			syntax: "replicationid offset:int", sum: "Requests the replication stream; sent by replicas."},
-		{name: "replconf", arity: -1, flags: admin | noscript | loading | stale | allowBusy | system | free, group: "server", since: "3.0.0", cost: "O(1)", run: cmdREPLCONF,
-			sum: "Configures the replication link; sent by replicas."},
-		{name: "role", arity: 1, flags: noscript | loading | stale | fast | free, cats: catAdmin | catDangerous, group: "server", since: "2.8.12", cost: "O(1)", run: cmdROLE,
-			sum: "Returns the server's role in replication."},
-		{name: "sync", arity: 1, flags: admin | noscript | noAsyncLoading | noMulti | free, group: "server", since: "1.0.0", run: cmdSYNC,
-			sum: "Requests the replication stream; sent by replicas."},
+import "github.com/cachesrv/cachesrv/engine/redis/internal/command"
+
+func replicationCommands() []*command.Row {
+	return []*command.Row{
+		{Name: "failover", Arity: -1, Flags: command.Admin | command.NoScript | command.Stale | command.Free, Group: "server", Since: "6.2.0", Run: server(cmdFAILOVER),
+			Syntax: `["TO" target:{host port:int [FORCE]}] [ABORT] ["TIMEOUT" milliseconds:int]`, Cost: "O(1)", Sum: "Starts a coordinated failover to a replica."},
+		{Name: "psync", Arity: -3, Flags: command.Admin | command.NoScript | command.NoAsyncLoading | command.NoMulti | command.Free, Group: "server", Since: "2.8.0", Run: server(cmdPSYNC),
+			Syntax: "replicationid offset:int", Sum: "Requests the replication stream; sent by replicas."},
+		{Name: "replconf", Arity: -1, Flags: command.Admin | command.NoScript | command.Loading | command.Stale | command.AllowBusy | command.System | command.Free, Group: "server", Since: "3.0.0", Cost: "O(1)", Run: server(cmdREPLCONF),
+			Sum: "Configures the replication link; sent by replicas."},
+		{Name: "role", Arity: 1, Flags: command.NoScript | command.Loading | command.Stale | command.Fast | command.Free, Cats: command.CatAdmin | command.CatDangerous, Group: "server", Since: "2.8.12", Cost: "O(1)", Run: server(cmdROLE),
+			Sum: "Returns the server's role in replication."},
+		{Name: "sync", Arity: 1, Flags: command.Admin | command.NoScript | command.NoAsyncLoading | command.NoMulti | command.Free, Group: "server", Since: "1.0.0", Run: server(cmdSYNC),
+			Sum: "Requests the replication stream; sent by replicas."},
 	}
 }

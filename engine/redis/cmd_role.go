@@ -10,31 +10,31 @@ import (
 func cmdROLE(c *client) error {
 	e := c.e
 	if e.group.arbiter {
-		c.array(2)
-		c.bulkString("sentinel")
+		c.Array(2)
+		c.BulkString("sentinel")
 		c.bulks([]string{e.settings.Get("group")})
 		return nil
 	}
 	if host, port, follows := e.follower.primary(); follows || e.follower.undecided() {
 		state, offset := e.follower.state()
-		c.array(5)
-		c.bulkString("slave")
-		c.bulkString(host)
-		c.integer(int64(port))
-		c.bulkString(state)
-		c.integer(offset)
+		c.Array(5)
+		c.BulkString("slave")
+		c.BulkString(host)
+		c.Integer(int64(port))
+		c.BulkString(state)
+		c.Integer(offset)
 		return nil
 	}
 	links := e.replicas.online()
-	c.array(3)
-	c.bulkString("master")
-	c.integer(int64(e.changelog.End()))
-	c.array(len(links))
+	c.Array(3)
+	c.BulkString("master")
+	c.Integer(int64(e.changelog.End()))
+	c.Array(len(links))
 	for _, l := range links {
-		c.array(3)
-		c.bulkString(l.address())
-		c.bulkString(strconv.Itoa(l.wish.port))
-		c.bulkString(strconv.FormatUint(l.has(), 10))
+		c.Array(3)
+		c.BulkString(l.address())
+		c.BulkString(strconv.Itoa(l.wish.port))
+		c.BulkString(strconv.FormatUint(l.has(), 10))
 	}
 	return nil
 }

@@ -11,23 +11,24 @@ import (
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/engine/group"
 	"github.com/cachesrv/cachesrv/engine/group/member"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // familiesFor is families, and what only members of groups know.
-func familiesFor(s *config.Settings) [][]*command {
+func familiesFor(s *config.Settings) []command.Family {
 	if s.Get("group") == "" {
 		return families()
 	}
-	return append(families(), sentinelCommands())
+	return append(families(), command.Family{Commands: sentinelCommands()})
 }
 
-func sentinelCommands() []*command {
-	const ask = admin | stale | free
-	sub := func(name string, arity int, syntax, sum string, run func(*client) error) *command {
-		return &command{name: name, arity: arity, flags: ask, since: "2.8.4", syntax: syntax, cost: "O(N), N being the number of members", sum: sum, run: run}
+func sentinelCommands() []*command.Row {
+	const ask = command.Admin | command.Stale | command.Free
+	sub := func(name string, arity int, syntax, sum string, run func(*client) error) *command.Row {
+		return &command.Row{Name: name, Arity: arity, Flags: ask, Since: "2.8.4", Syntax: syntax, Cost: "O(N), N being the number of members", Sum: sum, Run: server(run)}
 	}
 	const name = "master-name"
-	return []*command{{name: "sentinel", arity: -2, group: "sentinel", since: "2.8.4", cost: "That of the subcommand.", sum: "Inspects and manages the group.", subs: []*command{
+	return []*command.Row{{Name: "sentinel", Arity: -2, Group: "sentinel", Since: "2.8.4", Cost: "That of the subcommand.", Sum: "Inspects and manages the group.", Subs: []*command.Row{
 		sub("ckquorum", 3, name, "Reports whether a failover is possible.", cmdSENTINELckquorum),
 		sub("failover", 3, name, "Starts a planned failover.", cmdSENTINELfailover),
 		sub("get-master-addr-by-name", 3, name, "Returns the address of the master.", cmdSENTINELgetMaster),
@@ -46,9 +47,9 @@ func sentinelCommands() []*command {
 
 // By the word MASTERDOWN clients know that they should ask another member, or later.
 var (
-	errNoMaster  error = replyError("ERR No such master with that name")
-	errOutside   error = replyError("MASTERDOWN This member cannot reach a quorum of its group")
-	errNoPrimary error = replyError("MASTERDOWN The group has no primary at the moment")
+	errNoMaster  error = command.ReplyError("ERR No such master with that name")
+	errOutside   error = command.ReplyError("MASTERDOWN This member cannot reach a quorum of its group")
+	errNoPrimary error = command.ReplyError("MASTERDOWN The group has no primary at the moment")
 )
 
 // agreed gives what the group has agreed on, if this member can know and is asked about its own group.
@@ -66,9 +67,9 @@ func (c *client) agreed(name string) (*group.State, *member.Member, error) {
 
 // SENTINEL GET-MASTER-ADDR-BY-NAME master-name
 func cmdSENTINELgetMaster(c *client) error {
-	s, _, err := c.agreed(string(c.args[2]))
+	s, _, err := c.agreed(string(c.Args[2]))
 	if errors.Is(err, errNoMaster) {
-		c.nullArray()
+		c.NullArray()
 		return nil
 	}
 	if err != nil {
@@ -84,9 +85,9 @@ func cmdSENTINELgetMaster(c *client) error {
 
 // facts writes names and values.
 func (c *client) facts(list ...any) {
-	c.mapping(len(list) / 2)
+	c.Mapping(len(list) / 2)
 	for _, f := range list {
-		c.bulkString(fmt.Sprint(f))
+		c.BulkString(fmt.Sprint(f))
 	}
 }
 
@@ -108,7 +109,7 @@ func (c *client) describeMaster(s *group.State) {
 
 // SENTINEL MASTER master-name
 func cmdSENTINELmaster(c *client) error {
-	s, _, err := c.agreed(string(c.args[2]))
+	s, _, err := c.agreed(string(c.Args[2]))
 	if err == nil {
 		c.describeMaster(s)
 	}
@@ -122,7 +123,7 @@ func cmdSENTINELmasters(c *client) error {
 		s, err = &group.State{}, nil
 	}
 	if err == nil {
-		c.array(1)
+		c.Array(1)
 		c.describeMaster(s)
 	}
 	return err
@@ -130,7 +131,7 @@ func cmdSENTINELmasters(c *client) error {
 
 // SENTINEL REPLICAS | SLAVES master-name
 func cmdSENTINELreplicas(c *client) error {
-	s, _, err := c.agreed(string(c.args[2]))
+	s, _, err := c.agreed(string(c.Args[2]))
 	if err != nil {
 		return err
 	}
@@ -144,7 +145,7 @@ func cmdSENTINELreplicas(c *client) error {
 	if p == nil {
 		p = &group.Member{Host: "?"}
 	}
-	c.array(len(list))
+	c.Array(len(list))
 	for _, m := range list {
 		flags, link := "slave", "ok"
 		if !m.InStep {
@@ -158,11 +159,11 @@ func cmdSENTINELreplicas(c *client) error {
 
 // SENTINEL SENTINELS master-name
 func cmdSENTINELsentinels(c *client) error {
-	s, own, err := c.agreed(string(c.args[2]))
+	s, own, err := c.agreed(string(c.Args[2]))
 	if err != nil {
 		return err
 	}
-	c.array(max(len(s.Members)-1, 0))
+	c.Array(max(len(s.Members)-1, 0))
 	for i := range s.Members {
 		if m := &s.Members[i]; m.ID != own.ID() {
 			c.facts("name", m.ID, "ip", m.Host, "port", m.Port, "runid", m.ID, "flags", "sentinel")
@@ -173,24 +174,24 @@ func cmdSENTINELsentinels(c *client) error {
 
 // SENTINEL CKQUORUM master-name
 func cmdSENTINELckquorum(c *client) error {
-	s, _, err := c.agreed(string(c.args[2]))
+	s, _, err := c.agreed(string(c.Args[2]))
 	switch {
 	case errors.Is(err, errOutside):
-		return replyError("NOQUORUM " + strings.TrimPrefix(err.Error(), "MASTERDOWN "))
+		return command.ReplyError("NOQUORUM " + strings.TrimPrefix(err.Error(), "MASTERDOWN "))
 	case err != nil:
 		return err
 	case s.Seats() < 3:
-		return replyError("NOQUORUM a group needs three members, of which one may be an arbiter, to survive the loss of one")
+		return command.ReplyError("NOQUORUM a group needs three members, of which one may be an arbiter, to survive the loss of one")
 	}
-	c.status(fmt.Sprintf("OK %d voters, and a quorum is reachable", s.Seats()))
+	c.Status(fmt.Sprintf("OK %d voters, and a quorum is reachable", s.Seats()))
 	return nil
 }
 
 // SENTINEL RESET master-name
 func cmdSENTINELreset(c *client) error {
-	_, m, err := c.agreed(string(c.args[2]))
+	_, m, err := c.agreed(string(c.Args[2]))
 	if errors.Is(err, errNoMaster) {
-		c.integer(0)
+		c.Integer(0)
 		return nil
 	}
 	if err != nil {
@@ -203,7 +204,7 @@ func cmdSENTINELreset(c *client) error {
 	}) {
 		return errClosing
 	}
-	c.integer(1)
+	c.Integer(1)
 	return nil
 }
 
@@ -213,7 +214,7 @@ func cmdSENTINELmyid(c *client) error {
 	if m == nil {
 		return errOutside
 	}
-	c.bulkString(m.ID())
+	c.BulkString(m.ID())
 	return nil
 }
 
@@ -226,6 +227,6 @@ func (g *membership) announce(a member.Agreement) {
 	}
 	before := g.announced
 	if g.announced = p.Host + " " + strconv.Itoa(p.Port); before != "" && before != g.announced {
-		g.e.registry.publish([]byte("+switch-master"), []byte(g.e.settings.Get("group")+" "+before+" "+g.announced))
+		g.e.registry.Publish([]byte("+switch-master"), []byte(g.e.settings.Get("group")+" "+before+" "+g.announced))
 	}
 }

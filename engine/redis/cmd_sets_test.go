@@ -255,7 +255,7 @@ func TestSetsAllocations(t *testing.T) {
 // TestSRANDMEMBERBoundsItsReply: few draws make a long reply where the only member is long (R17).
 func TestSRANDMEMBERBoundsItsReply(t *testing.T) {
 	r := newRig(t, core.Options{})
-	r.e.maxReply = 16 << 20
+	r.e.shared.MaxReply = 16 << 20
 	c := r.client()
 	c.want(":1\r\n", "SADD", "s", strings.Repeat("m", 1<<20))
 	c.want("-ERR value is out of range\r\n", "SRANDMEMBER", "s", "-16000000")

@@ -11,14 +11,15 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/cluster"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
-func slotMoveRows() []*command {
-	row := func(name string, arity int, syntax, sum string, run func(*client) error) *command {
-		return &command{name: name, arity: arity, flags: admin | stale | noAsyncLoading | free, since: "9.0.0", syntax: syntax, cost: "O(N), N being the number of slots and migrations", sum: sum, run: run}
+func slotMoveRows() []*command.Row {
+	row := func(name string, arity int, syntax, sum string, run func(*client) error) *command.Row {
+		return &command.Row{Name: name, Arity: arity, Flags: command.Admin | command.Stale | command.NoAsyncLoading | command.Free, Since: "9.0.0", Syntax: syntax, Cost: "O(N), N being the number of slots and migrations", Sum: sum, Run: server(run)}
 	}
-	return []*command{
+	return []*command.Row{
 		row("migrateslots", -4, `migration:{"SLOTSRANGE" start-slot_end-slot:{start-slot:int end-slot:int}... "NODE" node-id}...`, "Migrates slot ranges from this node to other nodes.", inCluster(cmdCLUSTERMIGRATESLOTS)),
 		row("getslotmigrations", 2, "", "Lists the slot migrations from and to this node.", inCluster(cmdCLUSTERGETSLOTMIGRATIONS)),
 		row("cancelslotmigrations", 2, "", "Cancels all slot migrations from this node.", inCluster(cmdCLUSTERCANCELSLOTMIGRATIONS)),
@@ -42,9 +43,9 @@ func cmdCLUSTERMIGRATESLOTS(c *client) error {
 		return errManualMigrate
 	}
 	var moves []cluster.Move
-	for words := c.args[2:]; len(words) > 0; {
-		if !equalFold(bytes.TrimSuffix(words[0], []byte{0}), "slotsrange") { // valkey-cli 9.1 sends the end of its C string too
-			return errSyntax
+	for words := c.Args[2:]; len(words) > 0; {
+		if !command.EqualFold(bytes.TrimSuffix(words[0], []byte{0}), "slotsrange") { // valkey-cli 9.1 sends the end of its C string too
+			return command.ErrSyntax
 		}
 		set, rest, err := moveSlots(words[1:], r)
 		if err != nil {
@@ -52,7 +53,7 @@ func cmdCLUSTERMIGRATESLOTS(c *client) error {
 		}
 		for slot := range core.SlotCount {
 			if set.Has(slot) && r.state.Busy(slot) {
-				return errorf("ERR I am already migrating slot %d.", slot)
+				return command.Errorf("ERR I am already migrating slot %d.", slot)
 			}
 		}
 		for _, other := range moves {
@@ -60,15 +61,15 @@ func cmdCLUSTERMIGRATESLOTS(c *client) error {
 				return errMovesOverlap
 			}
 		}
-		if len(rest) < 2 || !equalFold(rest[0], "node") {
-			return errSyntax
+		if len(rest) < 2 || !command.EqualFold(rest[0], "node") {
+			return command.ErrSyntax
 		}
 		to := string(rest[1])
 		switch _, m := r.state.Find(to); {
 		case len(to) != moveIDBytes:
-			return errorf("ERR Invalid node name: %s", cstr(rest[1], len(rest[1])))
+			return command.Errorf("ERR Invalid node name: %s", command.CString(rest[1], len(rest[1])))
 		case m == nil:
-			return errorf("ERR Unknown node name: %s", to)
+			return command.Errorf("ERR Unknown node name: %s", to)
 		case to == n.self():
 			return errMoveSelf
 		case r.state.IsDown(to):
@@ -110,26 +111,26 @@ func moveSlots(words [][]byte, r *routes) (set core.Slots, rest [][]byte, err er
 			return set, nil, err
 		}
 		if len(words) == 1 {
-			return set, nil, replyError("ERR No end slot for final slot range")
+			return set, nil, command.ReplyError("ERR No end slot for final slot range")
 		}
 		last, err := slotNumber(words[1])
 		if err != nil {
 			return set, nil, err
 		}
 		if first > last {
-			return set, nil, errorf("ERR Start slot number %d is greater than end slot number %d.", first, last)
+			return set, nil, command.Errorf("ERR Start slot number %d is greater than end slot number %d.", first, last)
 		}
 		for slot := first; slot <= last; slot++ {
 			switch owner := r.of(slot); {
 			case owner == nil:
-				return set, nil, errorf("ERR Slot %d has no node served.", slot)
+				return set, nil, command.Errorf("ERR Slot %d has no node served.", slot)
 			case owner != r.of(slotOr(had, first)):
-				return set, nil, replyError("ERR Requested slots span multiple shards")
+				return set, nil, command.ReplyError("ERR Requested slots span multiple shards")
 			}
 		}
 		for _, o := range had {
 			if first <= o[1] && o[0] <= last {
-				return set, nil, errorf("ERR Slot range %d-%d overlaps with previous range %d-%d.", first, last, o[0], o[1])
+				return set, nil, command.Errorf("ERR Slot range %d-%d overlaps with previous range %d-%d.", first, last, o[0], o[1])
 			}
 		}
 		had = append(had, [2]int{first, last})
@@ -138,9 +139,9 @@ func moveSlots(words [][]byte, r *routes) (set core.Slots, rest [][]byte, err er
 	}
 	switch {
 	case len(had) == 0:
-		return set, nil, replyError("ERR No slot ranges specified")
+		return set, nil, command.ReplyError("ERR No slot ranges specified")
 	case r.of(had[0][0]) != r.shard:
-		return set, nil, replyError("ERR Slots are not served by this node.")
+		return set, nil, command.ReplyError("ERR Slots are not served by this node.")
 	}
 	return set, words, nil
 }
@@ -158,33 +159,33 @@ func cmdCLUSTERGETSLOTMIGRATIONS(c *client) error {
 	m := &c.e.moves
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	c.array(len(m.jobs))
+	c.Array(len(m.jobs))
 	for _, j := range m.jobs {
 		operation := "IMPORT"
 		if j.exports {
 			operation = "EXPORT"
 		}
-		c.mapping(12)
+		c.Mapping(12)
 		for _, field := range []struct{ name, value string }{
 			{"name", j.id}, {"operation", operation}, {"slot_ranges", j.ranges}, {"target_node", j.target}, {"source_node", j.source},
 		} {
-			c.bulkString(field.name)
-			c.bulkString(field.value)
+			c.BulkString(field.name)
+			c.BulkString(field.value)
 		}
-		c.bulkString("create_time")
-		c.integer(j.created.Unix())
-		c.bulkString("last_update_time")
-		c.integer(j.updated.Unix())
-		c.bulkString("last_ack_time")
-		c.integer(j.heard.Load())
-		c.bulkString("state")
-		c.bulkString(j.state)
-		c.bulkString("message")
-		c.bulkString(j.message)
-		c.bulkString("cow_size")
-		c.integer(0) // nothing is copied for a move
-		c.bulkString("remaining_repl_size")
-		c.integer(j.pending())
+		c.BulkString("create_time")
+		c.Integer(j.created.Unix())
+		c.BulkString("last_update_time")
+		c.Integer(j.updated.Unix())
+		c.BulkString("last_ack_time")
+		c.Integer(j.heard.Load())
+		c.BulkString("state")
+		c.BulkString(j.state)
+		c.BulkString("message")
+		c.BulkString(j.message)
+		c.BulkString("cow_size")
+		c.Integer(0) // nothing is copied for a move
+		c.BulkString("remaining_repl_size")
+		c.Integer(j.pending())
 	}
 	return nil
 }
@@ -208,7 +209,7 @@ func cmdCLUSTERCANCELSLOTMIGRATIONS(c *client) error {
 			m.decision.Fail(id, cancelledByUser)
 		}
 	})
-	c.ok()
+	c.OK()
 	return nil
 }
 
@@ -217,18 +218,18 @@ func cmdCLUSTERSYNCSLOTS(c *client) error {
 	switch {
 	case !c.e.store.Slotted():
 		return errNoCluster
-	case len(c.args) < 4:
-		return errSyntax
+	case len(c.Args) < 4:
+		return command.ErrSyntax
 	}
-	j := c.e.moves.find(string(c.args[3]))
+	j := c.e.moves.find(string(c.Args[3]))
 	switch {
-	case equalFold(c.args[2], "ack") && len(c.args) == 5:
-		if n, ok := resp.ParseInt(c.args[4]); ok && j != nil && c.replyOff {
+	case command.EqualFold(c.Args[2], "ack") && len(c.Args) == 5:
+		if n, ok := resp.ParseInt(c.Args[4]); ok && j != nil && c.replyOff {
 			j.answer(n)
 		}
 		return nil
-	case !equalFold(c.args[2], "give") || len(c.args) != 4:
-		return errSyntax
+	case !command.EqualFold(c.Args[2], "give") || len(c.Args) != 4:
+		return command.ErrSyntax
 	case j == nil || !j.exports || j.over():
 		return errNoSuchMove
 	}
@@ -237,7 +238,7 @@ func cmdCLUSTERSYNCSLOTS(c *client) error {
 
 // visit has the slots of a move sent to the client.
 func (c *client) visit(j *slotJob) error {
-	if len(c.w.Out) > 0 || c.conn.Stats().OutPending > 0 {
+	if len(c.W.Out) > 0 || c.conn.Stats().OutPending > 0 {
 		return errPendingOutput
 	}
 	select {
@@ -252,12 +253,12 @@ func (c *client) visit(j *slotJob) error {
 }
 
 var (
-	errMoveReplica   error = replyError("ERR Slot migration can only be used on primary nodes.")
-	errManualImport  error = replyError("ERR Slots are being manually imported")
-	errManualMigrate error = replyError("ERR Slots are being manually migrated")
-	errMovesOverlap  error = replyError("ERR Slot ranges in migrations overlap")
-	errMoveDown      error = replyError("ERR Target node does not answer.")
-	errMoveSelf      error = replyError("ERR Target node can not be this node.")
-	errNoMoves       error = replyError("ERR No migrations ongoing")
-	errNoSuchMove    error = replyError("ERR no such slot migration from this node")
+	errMoveReplica   error = command.ReplyError("ERR Slot migration can only be used on primary nodes.")
+	errManualImport  error = command.ReplyError("ERR Slots are being manually imported")
+	errManualMigrate error = command.ReplyError("ERR Slots are being manually migrated")
+	errMovesOverlap  error = command.ReplyError("ERR Slot ranges in migrations overlap")
+	errMoveDown      error = command.ReplyError("ERR Target node does not answer.")
+	errMoveSelf      error = command.ReplyError("ERR Target node can not be this node.")
+	errNoMoves       error = command.ReplyError("ERR No migrations ongoing")
+	errNoSuchMove    error = command.ReplyError("ERR no such slot migration from this node")
 )

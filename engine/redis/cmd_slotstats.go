@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
-func slotStatsRow() *command {
-	return &command{name: "slot-stats", arity: -4, flags: loading | stale, since: "8.0.0", tips: []string{"nondeterministic_output", "request_policy:all_shards"},
-		syntax: `filter:<"SLOTSRANGE" slotsrange:{start-slot:int end-slot:int} | "ORDERBY" orderby:{metric ["LIMIT" limit:int] [order:<ASC | DESC>]}>`,
-		cost:   "O(N), N being the number of slots; O(N*log(N)) with `ORDERBY`", sum: "Returns key counts and resource usage per slot.", run: inCluster(cmdCLUSTERSLOTSTATS)}
+func slotStatsRow() *command.Row {
+	return &command.Row{Name: "slot-stats", Arity: -4, Flags: command.Loading | command.Stale, Since: "8.0.0", Tips: []string{"nondeterministic_output", "request_policy:all_shards"},
+		Syntax: `filter:<"SLOTSRANGE" slotsrange:{start-slot:int end-slot:int} | "ORDERBY" orderby:{metric ["LIMIT" limit:int] [order:<ASC | DESC>]}>`,
+		Cost:   "O(N), N being the number of slots; O(N*log(N)) with `ORDERBY`", Sum: "Returns key counts and resource usage per slot.", Run: server(inCluster(cmdCLUSTERSLOTSTATS))}
 }
 
 type slotMetric struct {
@@ -33,9 +34,9 @@ var slotMetrics = []slotMetric{
 }
 
 var (
-	errSlotMetric error = replyError("ERR Unrecognized sort metric for ORDERBY.")
-	errSlotLimit  error = replyError("ERR Limit has to lie in between 1 and 16384 (maximum number of slots).")
-	errSlotFilter error = replyError("ERR Multiple filters of the same type are disallowed.")
+	errSlotMetric error = command.ReplyError("ERR Unrecognized sort metric for ORDERBY.")
+	errSlotLimit  error = command.ReplyError("ERR Limit has to lie in between 1 and 16384 (maximum number of slots).")
+	errSlotFilter error = command.ReplyError("ERR Multiple filters of the same type are disallowed.")
 )
 
 // CLUSTER SLOT-STATS SLOTSRANGE start-slot end-slot | ORDERBY metric [LIMIT limit] [ASC | DESC]
@@ -48,14 +49,14 @@ func cmdCLUSTERSLOTSTATS(c *client) error {
 	if err != nil {
 		return err
 	}
-	c.array(len(slots))
+	c.Array(len(slots))
 	for _, slot := range slots {
-		c.array(2)
-		c.integer(int64(slot))
-		c.mapping(len(metrics))
+		c.Array(2)
+		c.Integer(int64(slot))
+		c.Mapping(len(metrics))
 		for _, m := range metrics {
-			c.bulkString(m.name)
-			c.integer(m.of(c.e, slot))
+			c.BulkString(m.name)
+			c.Integer(m.of(c.e, slot))
 		}
 	}
 	return nil
@@ -64,20 +65,20 @@ func cmdCLUSTERSLOTSTATS(c *client) error {
 // chosenSlots are the slots that are asked for, in their order, by one of the first metrics.
 func (c *client) chosenSlots(metrics int) ([]int, error) {
 	switch {
-	case len(c.args) == 5 && equalFold(c.args[2], "slotsrange"):
-		first, err := slotNumber(c.args[3])
+	case len(c.Args) == 5 && command.EqualFold(c.Args[2], "slotsrange"):
+		first, err := slotNumber(c.Args[3])
 		if err != nil {
 			return nil, err
 		}
-		last, err := slotNumber(c.args[4])
+		last, err := slotNumber(c.Args[4])
 		if err != nil {
 			return nil, err
 		}
 		if first > last {
-			return nil, errorf("ERR Start slot number %d is greater than end slot number %d", first, last)
+			return nil, command.Errorf("ERR Start slot number %d is greater than end slot number %d", first, last)
 		}
 		return c.ownSlots(first, last), nil
-	case equalFold(c.args[2], "orderby"):
+	case command.EqualFold(c.Args[2], "orderby"):
 		return c.slotsByMetric(metrics)
 	}
 	return nil, c.errSubcommand()
@@ -95,32 +96,32 @@ func (c *client) ownSlots(first, last int) (slots []int) {
 }
 
 func (c *client) slotsByMetric(metrics int) ([]int, error) {
-	by := slices.IndexFunc(slotMetrics[:metrics], func(m slotMetric) bool { return equalFold(c.args[3], m.name) })
+	by := slices.IndexFunc(slotMetrics[:metrics], func(m slotMetric) bool { return command.EqualFold(c.Args[3], m.name) })
 	if by < 0 {
 		return nil, errSlotMetric
 	}
-	s, limit, limits, orders, rising := scanner{args: c.args[4:]}, int64(core.SlotCount), 0, 0, false
-	for s.more() {
-		if v, ok := s.option("limit"); ok {
+	s, limit, limits, orders, rising := command.Scanner{Args: c.Args[4:]}, int64(core.SlotCount), 0, 0, false
+	for s.More() {
+		if v, ok := s.Option("limit"); ok {
 			if limit, ok = resp.ParseInt(v); !ok || limit < 1 || limit > core.SlotCount {
-				s.fail(errSlotLimit)
+				s.Fail(errSlotLimit)
 			}
 			limits++
-		} else if s.word("asc") {
+		} else if s.Word("asc") {
 			rising = true
 			orders++
-		} else if s.word("desc") {
+		} else if s.Word("desc") {
 			rising = false
 			orders++
 		} else {
-			s.fail(errSyntax)
+			s.Fail(command.ErrSyntax)
 		}
 		if limits > 1 || orders > 1 {
-			s.fail(errSlotFilter)
+			s.Fail(errSlotFilter)
 		}
 	}
-	if s.err != nil {
-		return nil, s.err
+	if s.Err != nil {
+		return nil, s.Err
 	}
 	type one struct {
 		slot  int

@@ -12,6 +12,8 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/arena"
 	"github.com/cachesrv/cachesrv/core/racing"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/streams"
 )
 
 // lines runs commands one a line, each with the reply that must come.
@@ -34,7 +36,7 @@ func TestStreamIDsByTheClock(t *testing.T) {
 	c.lines([2]string{"xadd s * f v", id(now+1, 1)}, [2]string{"xadd s 9999999999999-18446744073709551615 f v", bulk("9999999999999-18446744073709551615")},
 		[2]string{"xadd s * f v", bulk("10000000000000-0")},
 		[2]string{"xadd s 18446744073709551615-18446744073709551615 f v", bulk("18446744073709551615-18446744073709551615")},
-		[2]string{"xadd s * f v", "-" + errStreamSpent.Error() + "\r\n"}, [2]string{"xlen s", ":7\r\n"})
+		[2]string{"xadd s * f v", "-" + streams.ErrStreamSpent.Error() + "\r\n"}, [2]string{"xlen s", ":7\r\n"})
 }
 
 func TestStreamIdleTimes(t *testing.T) {
@@ -230,7 +232,7 @@ func TestR17StreamNumbers(t *testing.T) {
 				words[i] = "str"
 			}
 		}
-		if got := c.do(words...); words[0] != "xlen" && got != "-"+errWrongType.Error()+"\r\n" {
+		if got := c.do(words...); words[0] != "xlen" && got != "-"+command.ErrWrongType.Error()+"\r\n" {
 			t.Errorf("%q: %q", words, got)
 		}
 	}

@@ -135,7 +135,7 @@ func slice(s string, from, to int) string {
 // TestR9SameKeyManyTimes: a request may name the same long value again and again; its reply ends somewhere all the same.
 func TestR9SameKeyManyTimes(t *testing.T) {
 	r := newRig(t, core.Options{})
-	r.e.maxReply = 1 << 20
+	r.e.shared.MaxReply = 1 << 20
 	c := r.client()
 	long := strings.Repeat("v", 1<<16)
 	c.want("+OK\r\n", "SET", "k", long)
@@ -149,7 +149,7 @@ func TestR9SameKeyManyTimes(t *testing.T) {
 // TestLongReplyOfDifferentThings: what is named once is replied, however long that makes the reply.
 func TestLongReplyOfDifferentThings(t *testing.T) {
 	r := newRig(t, core.Options{})
-	r.e.maxReply = 1 << 20
+	r.e.shared.MaxReply = 1 << 20
 	c := r.client()
 	const n = 40
 	long := strings.Repeat("v", 1<<16)

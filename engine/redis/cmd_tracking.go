@@ -6,19 +6,20 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
 // trackingSubcommands are rows of CLIENT.
-func trackingSubcommands() []*command {
-	const plain = noscript | loading | stale | free
-	sub := func(name string, arity int, since, syntax, sum string, run func(*client) error) *command {
-		return &command{name: name, arity: arity, flags: plain, cats: catConnection, since: since, syntax: syntax, cost: "O(1)", sum: sum, run: run}
+func trackingSubcommands() []*command.Row {
+	const plain = command.NoScript | command.Loading | command.Stale | command.Free
+	sub := func(name string, arity int, since, syntax, sum string, run func(*client) error) *command.Row {
+		return &command.Row{Name: name, Arity: arity, Flags: plain, Cats: command.CatConnection, Since: since, Syntax: syntax, Cost: "O(1)", Sum: sum, Run: server(run)}
 	}
 	on := sub("tracking", -3, "6.0.0", `status:<ON | OFF> ["REDIRECT" client-id:int] ["PREFIX" prefix+...] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]`,
 		"Enables or disables invalidation messages for client-side caching.", cmdCLIENTTRACKING)
-	on.cost = "O(1), and O(N) for N prefixes."
-	return []*command{
+	on.Cost = "O(1), and O(N) for N prefixes."
+	return []*command.Row{
 		sub("caching", 3, "6.0.0", "mode:<YES | NO>", "Sets whether the keys of the next command are tracked.", cmdCLIENTCACHING),
 		sub("getredir", 2, "6.0.0", "", "Returns the ID of the connection that receives the invalidations.", cmdCLIENTGETREDIR),
 		on,
@@ -35,14 +36,14 @@ type trackingRequest struct {
 
 // CLIENT TRACKING ON | OFF [REDIRECT client-id] [PREFIX prefix [PREFIX prefix ...]] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]
 func cmdCLIENTTRACKING(c *client) error {
-	r, err := c.readTracking(c.args[3:])
+	r, err := c.readTracking(c.Args[3:])
 	if err != nil {
 		return err
 	}
-	on, ok := onOff(c.args[2])
+	on, ok := onOff(c.Args[2])
 	switch {
 	case !ok:
-		return errSyntax
+		return command.ErrSyntax
 	case !on:
 		c.untrack()
 	default:
@@ -51,7 +52,7 @@ func cmdCLIENTTRACKING(c *client) error {
 		}
 		c.startTracking(&r)
 	}
-	c.ok()
+	c.OK()
 	return nil
 }
 
@@ -59,32 +60,32 @@ func (c *client) readTracking(args [][]byte) (r trackingRequest, err error) {
 	r.mode = trackOn
 	for ; len(args) > 0; args = args[1:] {
 		switch word := args[0]; {
-		case equalFold(word, "redirect") && len(args) > 1:
+		case command.EqualFold(word, "redirect") && len(args) > 1:
 			args = args[1:]
 			if r.to != 0 {
 				return r, errTrackingTwoRedirects
 			}
 			id, ok := resp.ParseInt(args[0])
 			if !ok {
-				return r, errNotInt
+				return r, command.ErrNotInt
 			}
 			if c.e.server.Load().Conn(uint64(id)) == nil {
 				return r, errTrackingNoRedirect
 			}
 			r.to = uint64(id)
-		case equalFold(word, "bcast"):
+		case command.EqualFold(word, "bcast"):
 			r.mode |= trackBcast
-		case equalFold(word, "optin"):
+		case command.EqualFold(word, "optin"):
 			r.mode |= trackOptIn
-		case equalFold(word, "optout"):
+		case command.EqualFold(word, "optout"):
 			r.mode |= trackOptOut
-		case equalFold(word, "noloop"):
+		case command.EqualFold(word, "noloop"):
 			r.mode |= trackNoLoop
-		case equalFold(word, "prefix") && len(args) > 1:
+		case command.EqualFold(word, "prefix") && len(args) > 1:
 			args = args[1:]
 			r.prefixes = append(r.prefixes, args[0])
 		default:
-			return r, errSyntax
+			return r, command.ErrSyntax
 		}
 	}
 	return r, nil
@@ -146,12 +147,12 @@ func (c *client) checkPrefixes(prefixes [][]byte) error {
 	for i, p := range prefixes {
 		for _, m := range mine {
 			if overlap(string(p), m) {
-				return errorf("ERR Prefix '%s' overlaps with an existing prefix '%s'. Prefixes for a single client must not overlap.", cstr(p, len(p)), cstr([]byte(m), len(m)))
+				return command.Errorf("ERR Prefix '%s' overlaps with an existing prefix '%s'. Prefixes for a single client must not overlap.", command.CString(p, len(p)), command.CString([]byte(m), len(m)))
 			}
 		}
 		for _, q := range prefixes[i+1:] {
 			if overlap(string(p), string(q)) {
-				return errorf("ERR Prefix '%s' overlaps with another provided prefix '%s'. Prefixes for a single client must not overlap.", cstr(p, len(p)), cstr(q, len(q)))
+				return command.Errorf("ERR Prefix '%s' overlaps with another provided prefix '%s'. Prefixes for a single client must not overlap.", command.CString(p, len(p)), command.CString(q, len(q)))
 			}
 		}
 	}
@@ -189,19 +190,19 @@ func cmdCLIENTCACHING(c *client) error {
 	switch {
 	case mode == 0:
 		return errCachingOff
-	case equalFold(c.args[2], "yes"):
+	case command.EqualFold(c.Args[2], "yes"):
 		if mode&trackOptIn == 0 {
 			return errCachingYes
 		}
-	case equalFold(c.args[2], "no"):
+	case command.EqualFold(c.Args[2], "no"):
 		if mode&trackOptOut == 0 {
 			return errCachingNo
 		}
 	default:
-		return errSyntax
+		return command.ErrSyntax
 	}
 	c.track.caching = true
-	c.ok()
+	c.OK()
 	return nil
 }
 
@@ -232,7 +233,7 @@ func (e *Engine) trackFlags(id uint64) (s string) {
 
 // CLIENT GETREDIR
 func cmdCLIENTGETREDIR(c *client) error {
-	c.integer(c.e.redirection(c.conn.ID))
+	c.Integer(c.e.redirection(c.conn.ID))
 	return nil
 }
 
@@ -255,22 +256,22 @@ func cmdCLIENTTRACKINGINFO(c *client) error {
 			words = append(words, w.more)
 		}
 	}
-	c.mapping(3)
-	c.bulkString("flags")
-	c.set(len(words))
+	c.Mapping(3)
+	c.BulkString("flags")
+	c.Set(len(words))
 	for _, w := range words {
-		c.bulkString(w)
+		c.BulkString(w)
 	}
-	c.bulkString("redirect")
-	c.integer(c.e.redirection(c.conn.ID))
-	c.bulkString("prefixes")
+	c.BulkString("redirect")
+	c.Integer(c.e.redirection(c.conn.ID))
+	c.BulkString("prefixes")
 	if mode == 0 {
-		c.array(0)
+		c.Array(0)
 		return nil
 	}
-	c.array(len(c.track.prefixes))
+	c.Array(len(c.track.prefixes))
 	for _, p := range c.track.prefixes {
-		c.bulkString(p)
+		c.BulkString(p)
 	}
 	return nil
 }

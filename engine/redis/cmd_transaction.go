@@ -2,21 +2,24 @@
 
 package redis
 
-import "github.com/cachesrv/cachesrv/core"
+import (
+	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+)
 
-func transactionCommands() []*command {
-	const first = noscript | loading | stale | fast | allowBusy
-	return []*command{
-		{name: "multi", arity: 1, flags: first | free | immediate, cats: catTransaction, run: cmdMULTI,
-			group: "transactions", since: "1.2.0", cost: "O(1)", sum: "Starts a transaction: commands are queued until EXEC."},
-		{name: "exec", arity: 1, flags: noscript | loading | stale | quiet | immediate, cats: catTransaction, run: cmdEXEC,
-			group: "transactions", since: "1.2.0", cost: "Depends on the queued commands.", sum: "Atomically runs the queued commands of a transaction."},
-		{name: "discard", arity: 1, flags: first | free | immediate, cats: catTransaction, run: cmdDISCARD,
-			group: "transactions", since: "2.0.0", cost: "O(N) in the number of queued commands", sum: "Discards a transaction."},
-		{name: "watch", arity: -2, flags: first | immediate, cats: catTransaction, keys: allKeys(ro), run: cmdWATCH,
-			group: "transactions", since: "2.2.0", syntax: "key:key+", cost: "O(1) per key", sum: "Watches keys: the next transaction aborts if any of them changes."},
-		{name: "unwatch", arity: 1, flags: first | free, cats: catTransaction, run: cmdUNWATCH,
-			group: "transactions", since: "2.2.0", cost: "O(1)", sum: "Unwatches all keys."},
+func transactionCommands() []*command.Row {
+	const first = command.NoScript | command.Loading | command.Stale | command.Fast | command.AllowBusy
+	return []*command.Row{
+		{Name: "multi", Arity: 1, Flags: first | command.Free | command.Immediate, Cats: command.CatTransaction, Run: server(cmdMULTI),
+			Group: "transactions", Since: "1.2.0", Cost: "O(1)", Sum: "Starts a transaction: commands are queued until EXEC."},
+		{Name: "exec", Arity: 1, Flags: command.NoScript | command.Loading | command.Stale | command.Quiet | command.Immediate, Cats: command.CatTransaction, Run: server(cmdEXEC),
+			Group: "transactions", Since: "1.2.0", Cost: "Depends on the queued commands.", Sum: "Atomically runs the queued commands of a transaction."},
+		{Name: "discard", Arity: 1, Flags: first | command.Free | command.Immediate, Cats: command.CatTransaction, Run: server(cmdDISCARD),
+			Group: "transactions", Since: "2.0.0", Cost: "O(N) in the number of queued commands", Sum: "Discards a transaction."},
+		{Name: "watch", Arity: -2, Flags: first | command.Immediate, Cats: command.CatTransaction, Keys: command.AllKeys(command.RO), Run: server(cmdWATCH),
+			Group: "transactions", Since: "2.2.0", Syntax: "key:key+", Cost: "O(1) per key", Sum: "Watches keys: the next transaction aborts if any of them changes."},
+		{Name: "unwatch", Arity: 1, Flags: first | command.Free, Cats: command.CatTransaction, Run: server(cmdUNWATCH),
+			Group: "transactions", Since: "2.2.0", Cost: "O(1)", Sum: "Unwatches all keys."},
 	}
 }
 
@@ -26,9 +29,9 @@ func cmdMULTI(c *client) error {
 		return errNestedMulti
 	}
 	c.multi = c.e.transactions.Get().(*transaction)
-	c.multi.db = c.db
+	c.multi.db = c.DB
 	c.public.queued.Store(1)
-	c.ok()
+	c.OK()
 	return nil
 }
 
@@ -54,7 +57,7 @@ func cmdDISCARD(c *client) error {
 		return errDiscardAlone
 	}
 	c.discard()
-	c.ok()
+	c.OK()
 	return nil
 }
 
@@ -69,19 +72,19 @@ func cmdWATCH(c *client) error {
 		c.public.watch.Store(c.watch)
 	}
 	before, bytes := c.watch.Keys(), c.watch.Bytes()
-	for _, k := range c.keys {
-		c.tx.Watch(c.watch, c.db, k)
+	for _, k := range c.Keys {
+		c.Tx.Watch(c.watch, c.DB, k)
 	}
 	c.e.watchedKeys.Add(int64(c.watch.Keys() - before))
 	c.public.watched.Store(int32(c.watch.Keys()))
 	c.hold(c.watch.Bytes() - bytes)
-	c.ok()
+	c.OK()
 	return nil
 }
 
 // UNWATCH
 func cmdUNWATCH(c *client) error {
 	c.unwatch()
-	c.ok()
+	c.OK()
 	return nil
 }

@@ -2,15 +2,18 @@
 
 package redis
 
-import "github.com/cachesrv/cachesrv/engine/redis/resp"
+import (
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/resp"
+)
 
-func waitCommands() []*command {
-	return []*command{
-		{name: "wait", arity: 3, flags: blocking, cats: catConnection, run: cmdWAIT, late: lateWAIT, tips: []string{"request_policy:all_shards", "response_policy:agg_min"},
-			group: "generic", since: "3.0.0", syntax: "numreplicas:int timeout:int", cost: "O(1)", sum: "Waits until replicas have acknowledged the connection's writes."},
-		{name: "waitaof", arity: 4, flags: blocking, cats: catConnection, run: cmdWAITAOF, late: lateWAITAOF, tips: []string{"request_policy:all_shards", "response_policy:agg_min"},
-			group: "generic", since: "7.2.0", syntax: "numlocal:int numreplicas:int timeout:int", cost: "O(1)",
-			sum: "Waits until the connection's writes are synced to the append-only file, locally or on replicas."},
+func waitCommands() []*command.Row {
+	return []*command.Row{
+		{Name: "wait", Arity: 3, Flags: command.Blocking, Cats: command.CatConnection, Run: server(cmdWAIT), Late: lateWAIT, Tips: []string{"request_policy:all_shards", "response_policy:agg_min"},
+			Group: "generic", Since: "3.0.0", Syntax: "numreplicas:int timeout:int", Cost: "O(1)", Sum: "Waits until replicas have acknowledged the connection's writes."},
+		{Name: "waitaof", Arity: 4, Flags: command.Blocking, Cats: command.CatConnection, Run: server(cmdWAITAOF), Late: lateWAITAOF, Tips: []string{"request_policy:all_shards", "response_policy:agg_min"},
+			Group: "generic", Since: "7.2.0", Syntax: "numlocal:int numreplicas:int timeout:int", Cost: "O(1)",
+			Sum: "Waits until the connection's writes are synced to the append-only file, locally or on replicas."},
 	}
 }
 
@@ -19,41 +22,42 @@ func cmdWAIT(c *client) error {
 	if _, _, follows := c.e.follower.primary(); follows {
 		return errWaitOnReplica
 	}
-	replicas, err := integer(c.args[1])
+	replicas, err := command.Integer(c.Args[1])
 	if err != nil {
 		return err
 	}
-	ms, err := c.blockTime(c.args[2])
+	ms, err := c.BlockTime(c.Args[2])
 	if err != nil {
 		return err
 	}
 	need := acks{replicas: replicas}
-	if have := c.e.acks(c.lastChange(), false); have.enough(need) || c.denyBlocking {
-		c.integer(have.replicas)
+	if have := c.e.acks(c.lastChange(), false); have.enough(need) || c.DenyBlocking {
+		c.Integer(have.replicas)
 		return nil
 	}
 	c.awaitAcks(need, false, ms)
 	return nil
 }
 
-func lateWAIT(b *blocked) []byte {
+func lateWAIT(c *command.Context) []byte {
+	b := clientOf(c).waiter()
 	return resp.AppendInt(b.someText[:0], b.c.e.acks(b.pos, false).replicas)
 }
 
 // WAITAOF numlocal numreplicas timeout
 func cmdWAITAOF(c *client) error {
-	local, ok := resp.ParseInt(c.args[1])
+	local, ok := resp.ParseInt(c.Args[1])
 	switch {
 	case !ok:
-		return errNotInt
+		return command.ErrNotInt
 	case local < 0 || local > 1:
 		return errLocalRange
 	}
-	replicas, ok := resp.ParseInt(c.args[2])
+	replicas, ok := resp.ParseInt(c.Args[2])
 	if !ok || replicas < 0 {
-		return errPositive
+		return command.ErrPositive
 	}
-	ms, err := c.blockTime(c.args[3])
+	ms, err := c.BlockTime(c.Args[3])
 	if err != nil {
 		return err
 	}
@@ -64,43 +68,46 @@ func cmdWAITAOF(c *client) error {
 		return errNoAppend
 	}
 	need := acks{local, replicas}
-	if have := c.e.acks(c.lastChange(), true); have.enough(need) || c.denyBlocking {
-		c.w.Out = have.appendTo(c.w.Out)
+	if have := c.e.acks(c.lastChange(), true); have.enough(need) || c.DenyBlocking {
+		c.W.Out = have.appendTo(c.W.Out)
 		return nil
 	}
 	c.awaitAcks(need, true, ms)
 	return nil
 }
 
-func lateWAITAOF(b *blocked) []byte { return b.c.e.acks(b.pos, true).appendTo(b.someText[:0]) }
+func lateWAITAOF(c *command.Context) []byte {
+	b := clientOf(c).waiter()
+	return b.c.e.acks(b.pos, true).appendTo(b.someText[:0])
+}
 
 // unblockRow is CLIENT UNBLOCK's.
-func unblockRow() *command {
-	return &command{name: "unblock", arity: -3, flags: noscript | loading | stale | free | admin, cats: catConnection, since: "5.0.0",
-		syntax: "client-id:int [timeout_error:<TIMEOUT | ERROR>]", cost: "O(1)", sum: "Unblocks a blocked connection.", run: cmdCLIENTUNBLOCK}
+func unblockRow() *command.Row {
+	return &command.Row{Name: "unblock", Arity: -3, Flags: command.NoScript | command.Loading | command.Stale | command.Free | command.Admin, Cats: command.CatConnection, Since: "5.0.0",
+		Syntax: "client-id:int [timeout_error:<TIMEOUT | ERROR>]", Cost: "O(1)", Sum: "Unblocks a blocked connection.", Run: server(cmdCLIENTUNBLOCK)}
 }
 
 // CLIENT UNBLOCK client-id [TIMEOUT | ERROR]
 func cmdCLIENTUNBLOCK(c *client) error {
 	failed := false
 	switch {
-	case len(c.args) > 4:
-		return errSubcommand(c)
-	case len(c.args) == 4 && equalFold(c.args[3], "error"):
+	case len(c.Args) > 4:
+		return command.ErrSubcommand(&c.Context)
+	case len(c.Args) == 4 && command.EqualFold(c.Args[3], "error"):
 		failed = true
-	case len(c.args) == 4 && !equalFold(c.args[3], "timeout"):
+	case len(c.Args) == 4 && !command.EqualFold(c.Args[3], "timeout"):
 		return errUnblockHow
 	}
-	id, err := integer(c.args[2])
+	id, err := command.Integer(c.Args[2])
 	if err != nil {
 		return err
 	}
 	conn := c.e.server.Load().Conn(uint64(id))
 	if conn == nil {
-		c.flag(false)
+		c.Flag(false)
 		return nil
 	}
 	o, ok := conn.Session().(*client)
-	c.flag(ok && o.public.blocked.Load().unblock(failed))
+	c.Flag(ok && o.public.blocked.Load().unblock(failed))
 	return nil
 }

@@ -8,10 +8,10 @@ func CommandNames() map[string][]string {
 	names := map[string][]string{}
 	for _, cmd := range newTable(families()).all {
 		var subs []string
-		for _, sub := range cmd.subs {
-			subs = append(subs, sub.full)
+		for _, sub := range cmd.Subs {
+			subs = append(subs, sub.Full)
 		}
-		names[cmd.full] = subs
+		names[cmd.Full] = subs
 	}
 	return names
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // shards is the number of separate sets of counters. Workers beyond it share.
@@ -14,10 +16,10 @@ const shards = 64
 
 // counters are one worker's statistics. All fields are atomic, since INFO reads them from elsewhere.
 type counters struct {
-	rows         []rowCounters
-	hits, misses atomic.Int64
-	dirty        atomic.Int64
-	_            [64]byte // the next worker's counters lie on other cache lines
+	rows []rowCounters
+	command.Lookups
+	dirty atomic.Int64
+	_     [64]byte // the next worker's counters lie on other cache lines
 }
 
 // rowCounters are those of one command.
@@ -29,11 +31,11 @@ type rowCounters struct {
 // lookups are how many hits and misses there are. A command that is run again has counted its own the first time: restore takes the second ones back.
 type lookups struct{ hits, misses int64 }
 
-func (c *counters) lookups() lookups { return lookups{c.hits.Load(), c.misses.Load()} }
+func (c *counters) lookups() lookups { return lookups{c.Hits.Load(), c.Misses.Load()} }
 
 func (c *counters) restore(l lookups) {
-	c.hits.Add(l.hits - c.hits.Load())
-	c.misses.Add(l.misses - c.misses.Load())
+	c.Hits.Add(l.hits - c.Hits.Load())
+	c.Misses.Add(l.misses - c.Misses.Load())
 }
 
 func (c *counters) row(id int) *rowCounters { return &c.rows[id] }
@@ -162,8 +164,8 @@ func (e *Engine) sums() (calls, hits, misses, dirty int64) {
 		for i := range c.rows {
 			calls += c.rows[i].calls.Load()
 		}
-		hits += c.hits.Load()
-		misses += c.misses.Load()
+		hits += c.Hits.Load()
+		misses += c.Misses.Load()
 		dirty += c.dirty.Load()
 	})
 	return
@@ -172,8 +174,8 @@ func (e *Engine) sums() (calls, hits, misses, dirty int64) {
 // lookups are the hits and misses of all workers.
 func (e *Engine) lookups() (hits, misses int64) {
 	e.eachCounters(func(c *counters) {
-		hits += c.hits.Load()
-		misses += c.misses.Load()
+		hits += c.Hits.Load()
+		misses += c.Misses.Load()
 	})
 	return hits, misses
 }
@@ -210,14 +212,14 @@ func (e *Engine) resetStats() {
 		for i := range c.rows {
 			c.rows[i].reset()
 		}
-		c.hits.Store(0)
-		c.misses.Store(0)
+		c.Hits.Store(0)
+		c.Misses.Store(0)
 	})
 	e.errorsTotal.Store(0)
 	e.errorKinds.Clear()
 	e.protocolErrors.Store(0)
 	e.evictedClients.Store(0)
-	e.expiredFields.Store(0)
+	e.shared.ExpiredFields.Store(0)
 	for _, n := range []*atomic.Int64{&e.replicas.figures.full, &e.replicas.figures.partial, &e.replicas.figures.refused, &e.replicas.figures.failed} {
 		n.Store(0)
 	}

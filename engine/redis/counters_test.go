@@ -64,15 +64,15 @@ func TestCountersOfManyWorkers(t *testing.T) {
 			defer wg.Done()
 			for range 100 {
 				c := e.counters(serial)
-				c.row(get.id).calls.Add(1)
-				c.row(get.id).histogram().add(time.Microsecond, 2)
-				c.hits.Add(1)
+				c.row(get.ID).calls.Add(1)
+				c.row(get.ID).histogram().add(time.Microsecond, 2)
+				c.Hits.Add(1)
 			}
 		}()
 	}
 	wg.Wait()
 	n := uint64(0)
-	for _, k := range e.totals(get.id).times {
+	for _, k := range e.totals(get.ID).times {
 		n += k
 	}
 	if calls, hits, _, _ := e.sums(); calls != 200*shards || hits != 200*shards || n != 400*shards {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
@@ -15,9 +16,9 @@ const keepArgs = 4096
 // Feed runs the complete requests at the start of in. The store is entered at the first request that needs it and
 // left at the end.
 func (c *client) Feed(w *engine.Worker, in []byte) (taken int) {
-	c.w, c.tx, c.st = w, w.Tx, c.e.counters(w.Serial)
-	lim := resp.Limits{MaxBulk: c.e.maxBulk.Int(), Unauthent: c.needsAuth()}
-	c.tx.By = c.conn.ID
+	c.attach(w, c.e.counters(w.Serial))
+	lim := resp.Limits{MaxBulk: c.e.shared.MaxBulk.Int(), Unauthent: c.needsAuth()}
+	c.Tx.By = c.conn.ID
 	began := w.Ended
 	if !w.Follows {
 		began = c.e.clock()
@@ -27,7 +28,7 @@ func (c *client) Feed(w *engine.Worker, in []byte) (taken int) {
 		c.track.attend()
 	}
 	uses := c.e.slotUses.on.Load()
-	looks := c.tx.WorthWhile() && !lim.Unauthent
+	looks := c.Tx.WorthWhile() && !lim.Unauthent
 	for taken < len(in) && !c.stopped {
 		args, n, err := c.parser.Next(in[taken:], w.Args, &lim)
 		w.Args = args[:0]
@@ -46,16 +47,16 @@ func (c *client) Feed(w *engine.Worker, in []byte) (taken int) {
 			c.lookAhead(in[taken:])
 			looks = len(c.ahead) > 0
 		}
-		c.args = args
+		c.Args = args
 		mark := len(w.Out)
-		var cmd *command
+		var cmd *command.Row
 		if uses == nil {
 			cmd = c.request()
 		} else {
 			cmd = c.requestCounted(uses, n)
 		}
-		if c.e.events.waiting.Load() {
-			c.e.events.deliver()
+		if c.e.shared.Events.Waiting.Load() {
+			c.e.shared.Events.Deliver()
 		}
 		if c.parked {
 			if c.waits {
@@ -69,7 +70,7 @@ func (c *client) Feed(w *engine.Worker, in []byte) (taken int) {
 		if len(c.ahead) > 0 {
 			c.ahead = c.ahead[1:]
 		}
-		if (c.replyOff || c.skip) && (cmd == nil || cmd.flags&(pubsub|listener) != pubsub|listener) {
+		if (c.replyOff || c.skip) && (cmd == nil || cmd.Flags&(command.PubSub|command.Listener) != command.PubSub|command.Listener) {
 			w.Out = w.Out[:mark]
 		}
 		c.skip, c.skipNext = c.skipNext, false
@@ -80,7 +81,7 @@ func (c *client) Feed(w *engine.Worker, in []byte) (taken int) {
 			if c.timed(cmd, n, len(w.Out)-mark); taken < len(in) {
 				w.Worked(c.run.start - began)
 			}
-			if cmd.flags&noAuth != 0 {
+			if cmd.Flags&command.NoAuth != 0 {
 				lim.Unauthent = c.needsAuth()
 			}
 		}
@@ -102,12 +103,12 @@ func (c *client) finish() {
 	if c.run.n > 0 {
 		c.endRun(c.run.n == 1)
 	}
-	c.w.Ended = c.run.start
+	c.W.Ended = c.run.start
 	if c.entered {
 		c.entered = false
-		c.tx.Leave()
+		c.Tx.Leave()
 	}
-	if c.tx.Recorded() {
+	if c.Tx.Recorded() {
 		c.holdReplies()
 	} else if c.e.group.on {
 		c.holdReads()
@@ -119,24 +120,24 @@ func (c *client) finish() {
 	if c.track != nil {
 		c.track.leave()
 	}
-	if c.cmd != nil && c.public.last.Load() != c.cmd {
-		c.public.last.Store(c.cmd)
+	if c.Cmd != nil && c.public.last.Load() != c.Cmd {
+		c.public.last.Store(c.Cmd)
 	}
-	if cap(c.w.Args) > keepArgs {
-		c.w.Args = nil
+	if cap(c.W.Args) > keepArgs {
+		c.W.Args = nil
 	}
-	if cap(c.w.Keys) > keepArgs {
-		c.w.Keys = nil
+	if cap(c.W.Keys) > keepArgs {
+		c.W.Keys = nil
 	}
 	c.parked = false
-	c.e.sample(c.tx)
-	c.args, c.keys, c.replaced, c.ahead = nil, nil, nil, nil
-	c.w, c.tx, c.st = nil, nil, nil
+	c.e.sample(c.Tx)
+	c.Args, c.Keys, c.Replaced, c.ahead = nil, nil, nil, nil
+	c.detach()
 }
 
 // protocolError answers a request that makes no sense; what follows it cannot be understood either.
 func (c *client) protocolError(err error) {
-	c.w.Out = resp.AppendError(c.w.Out, "ERR Protocol error: "+err.Error())
+	c.W.Out = resp.AppendError(c.W.Out, "ERR Protocol error: "+err.Error())
 	c.e.countError("ERR")
 	c.e.protocolErrors.Add(1)
 	c.close(err.Error())
@@ -144,10 +145,10 @@ func (c *client) protocolError(err error) {
 
 // request looks the row up, checks what the row asks for and runs the command.
 // It returns the row if there is one and the command was run.
-func (c *client) request() *command {
+func (c *client) request() *command.Row {
 	cmd, err := c.lookup()
 	if cmd != nil {
-		c.cmd = cmd
+		c.Cmd = cmd
 		if err == nil {
 			err = c.admit(cmd)
 		}
@@ -159,7 +160,7 @@ func (c *client) request() *command {
 		c.reject(cmd, err)
 		return nil
 	}
-	if c.multi != nil && cmd.flags&immediate == 0 {
+	if c.multi != nil && cmd.Flags&command.Immediate == 0 {
 		if err := c.queue(cmd); err != nil {
 			c.reject(cmd, err)
 		}
@@ -168,10 +169,10 @@ func (c *client) request() *command {
 	if c.run.n > 0 && c.run.cmd != cmd {
 		c.endRun(false)
 	}
-	mark := len(c.w.Out)
+	mark := len(c.W.Out)
 	err = c.execute(cmd)
 	if err == errRoom {
-		c.w.Out = c.w.Out[:mark]
+		c.W.Out = c.W.Out[:mark]
 		err = c.withRoom(cmd)
 	}
 	if err == errHeld {
@@ -182,9 +183,9 @@ func (c *client) request() *command {
 		return nil
 	}
 	if err != nil {
-		c.w.Out = c.w.Out[:mark]
+		c.W.Out = c.W.Out[:mark]
 		c.fail(err)
-		c.st.row(cmd.id).failed.Add(1)
+		c.st.row(cmd.ID).failed.Add(1)
 	}
 	if c.e.alert.Load()&alertMonitor != 0 {
 		c.show(cmd, "", err != nil)
@@ -200,38 +201,38 @@ func (c *client) request() *command {
 }
 
 // lookup finds the row and checks the number of words.
-func (c *client) lookup() (*command, error) {
-	cmd := c.e.table.find(c.args[0])
+func (c *client) lookup() (*command.Row, error) {
+	cmd := c.e.table.find(c.Args[0])
 	if cmd == nil {
-		if equalFold(c.args[0], "post") || equalFold(c.args[0], "host:") {
+		if command.EqualFold(c.Args[0], "post") || command.EqualFold(c.Args[0], "host:") {
 			c.crossProtocol()
 			return nil, nil
 		}
-		return nil, errUnknown(c.args)
+		return nil, errUnknown(c.Args)
 	}
-	if len(cmd.subs) > 0 && len(c.args) > 1 {
-		sub := cmd.sub(c.args[1])
-		if sub == nil && cmd.flags&ownSubs == 0 {
-			return nil, errUnknownSub(cmd, c.args[1])
+	if len(cmd.Subs) > 0 && len(c.Args) > 1 {
+		sub := cmd.Sub(c.Args[1])
+		if sub == nil && cmd.Flags&command.OwnSubs == 0 {
+			return nil, errUnknownSub(cmd, c.Args[1])
 		}
 		if sub != nil {
 			cmd = sub
 		}
 	}
-	if !cmd.arityOK(len(c.args)) {
-		return cmd, errArity(cmd)
+	if !cmd.ArityOK(len(c.Args)) {
+		return cmd, command.ErrArity(cmd)
 	}
 	return cmd, nil
 }
 
 // admit applies the checks that follow from the row's flags, cheapest first.
-func (c *client) admit(cmd *command) error {
-	if cmd.flags&guarded != 0 {
+func (c *client) admit(cmd *command.Row) error {
+	if cmd.Flags&command.Guarded != 0 {
 		if err := c.guard(cmd); err != nil {
 			return err
 		}
 	}
-	if !c.authed && cmd.flags&noAuth == 0 && c.needsAuth() {
+	if !c.authed && cmd.Flags&command.NoAuth == 0 && c.needsAuth() {
 		return errNoAuth
 	}
 	if !c.settled && !c.needsAuth() {
@@ -240,7 +241,7 @@ func (c *client) admit(cmd *command) error {
 	if err := c.permit(cmd); err != nil {
 		return err
 	}
-	if c.multi != nil && cmd.flags&noMulti != 0 {
+	if c.multi != nil && cmd.Flags&command.NoMulti != 0 {
 		return errInMulti
 	}
 	if alert := c.e.alert.Load(); alert != 0 {
@@ -250,9 +251,9 @@ func (c *client) admit(cmd *command) error {
 	}
 	held := false
 	if !c.entered {
-		if c.entered = c.tx.TryEnter(); !c.entered {
-			c.tx.Tick()
-			held = cmd.flags&free == 0
+		if c.entered = c.Tx.TryEnter(); !c.entered {
+			c.Tx.Tick()
+			held = cmd.Flags&command.Free == 0
 		}
 	}
 	if !c.run.leased && c.e.group.leases.Load() {
@@ -267,7 +268,7 @@ func (c *client) admit(cmd *command) error {
 	// a request that does not see it yet is finished before the pause, or the new role, begins.
 	if alert := c.e.alert.Load(); alert&(alertPause|alertReplica|alertImport) != 0 {
 		if alert&alertImport != 0 && c.imports {
-			c.tx.SeeDue()
+			c.Tx.SeeDue()
 		}
 		if alert&alertPause != 0 && !c.monitor && c.link == nil && c.holdBack(cmd) {
 			c.parked = true
@@ -284,56 +285,56 @@ func (c *client) admit(cmd *command) error {
 			return err
 		}
 	}
-	if cmd.flags&write != 0 {
+	if cmd.Flags&command.Write != 0 {
 		if err := c.makeRoom(cmd); err != nil {
 			return err
 		}
 	}
-	if !c.v3 && cmd.flags&listener == 0 && c.listens() {
+	if !c.V3 && cmd.Flags&command.Listener == 0 && c.listens() {
 		return errListening(cmd)
 	}
 	return nil
 }
 
 // execute locks the command's keys and runs it.
-func (c *client) execute(cmd *command) error {
+func (c *client) execute(cmd *command.Row) error {
 	free := true
 	if !c.found {
 		c.findKeys(cmd)
 	}
 	c.found = false
 	switch {
-	case cmd.single > 0:
-		free = c.tx.TryLock1(c.keys[0])
-	case cmd.flags&ownLocks != 0:
+	case cmd.Single > 0:
+		free = c.Tx.TryLock1(c.Keys[0])
+	case cmd.Flags&command.OwnLocks != 0:
 		return c.perform(cmd)
-	case cmd.roams != nil && cmd.roams(c.args):
-		free = c.tx.TryLockAll()
-	case len(c.keys) > 0:
-		free = c.tx.TryLock(c.keys)
+	case cmd.Roams != nil && cmd.Roams(c.Args):
+		free = c.Tx.TryLockAll()
+	case len(c.Keys) > 0:
+		free = c.Tx.TryLock(c.Keys)
 	}
 	if !free {
 		return errHeld
 	}
-	if cmd.flags&write != 0 && c.tx.StepBack(c.db, c.keys) {
+	if cmd.Flags&command.Write != 0 && c.Tx.StepBack(c.DB, c.Keys) {
 		return errHeld
 	}
 	if c.seek.open() {
-		if err := c.seekKeys(c.keys); err != nil {
-			c.tx.Unlock()
+		if err := c.seekKeys(c.Keys); err != nil {
+			c.Tx.Unlock()
 			return err
 		}
 	}
 	err := c.perform(cmd)
-	if c.tx.Ready() {
+	if c.Tx.Ready() {
 		c.serve()
 	}
-	c.tx.Unlock()
+	c.Tx.Unlock()
 	return err
 }
 
 // errHeld is for the dispatcher alone: what the request needs is held for long, so it comes again when that is free.
-var errHeld error = replyError("BUSY the keys are locked by a script")
+var errHeld error = command.ReplyError("BUSY the keys are locked by a script")
 
 // awaitStore suspends the connection until the store, or what is held for long of it, is free; the request then comes again. While a script is
 // overdue there is an error instead.
@@ -352,15 +353,15 @@ func (c *client) awaitStore() error {
 // alone runs f while nobody else is in the store. The client leaves the store to wait for that. If a pause has begun meanwhile, or a script is
 // overdue, it returns errHeld and does not run f. What a log or a primary says is done all the same.
 func (c *client) alone(f func()) (err error) {
-	if c.tx.Alone() {
+	if c.Tx.Alone() {
 		f()
 		return nil
 	}
 	if c.e.scripts.busy.Load() > 0 {
 		return errHeld
 	}
-	c.tx.Exclusive(func() {
-		if c.e.alert.Load()&alertPause != 0 && !c.tx.Replays() && c.pausedFor(c.cmd) {
+	c.Tx.Exclusive(func() {
+		if c.e.alert.Load()&alertPause != 0 && !c.Tx.Replays() && c.pausedFor(c.Cmd) {
 			err = errHeld
 			return
 		}
@@ -370,82 +371,80 @@ func (c *client) alone(f func()) (err error) {
 }
 
 // findKeys hashes the keys of the request.
-func (c *client) findKeys(cmd *command) {
-	switch c.keys = c.w.Keys[:0]; {
-	case cmd.single > 0:
-		k := c.key(c.args[cmd.single])
-		c.tx.Used(c.db, k, cmd.flags&write != 0)
-		c.keys = append(c.keys, k)
-	case len(cmd.keys) > 0:
-		for walk := cmd.walkKeys(c.args); walk.next(); {
-			k := c.e.store.Key(c.args[walk.arg])
-			c.tx.Used(c.db, k, cmd.flags&write != 0)
-			c.keys = append(c.keys, k)
+func (c *client) findKeys(cmd *command.Row) {
+	switch c.Keys = c.W.Keys[:0]; {
+	case cmd.Single > 0:
+		k := c.key(c.Args[cmd.Single])
+		c.Tx.Used(c.DB, k, cmd.Flags&command.Write != 0)
+		c.Keys = append(c.Keys, k)
+	case len(cmd.Keys) > 0:
+		for walk := cmd.WalkKeys(c.Args); walk.Next(); {
+			k := c.e.store.Key(c.Args[walk.Arg])
+			c.Tx.Used(c.DB, k, cmd.Flags&command.Write != 0)
+			c.Keys = append(c.Keys, k)
 		}
 	}
-	c.w.Keys = c.keys[:0]
+	c.W.Keys = c.Keys[:0]
 }
 
 // perform runs a command whose keys are locked, and hands what it changed to the journal.
-func (c *client) perform(cmd *command) error {
-	c.dirty = 0
-	c.tx.NoTouch = c.noTouch && cmd.flags&touches == 0
-	err := cmd.run(c)
-	c.tx.EndChanges()
-	if c.pending.active { // it has failed, or changed nothing
-		c.pending = pendingEvent{}
-	}
-	if c.track != nil && cmd.flags&readonly != 0 && cmd.cats&catScripting == 0 { // a script's own commands have read, not the script
+func (c *client) perform(cmd *command.Row) error {
+	c.Dirty = 0
+	c.Tx.NoTouch = c.noTouch && cmd.Flags&command.Touches == 0
+	err := cmd.Run(&c.Context)
+	c.Tx.EndChanges()
+	c.DropPending()
+	if c.track != nil && cmd.Flags&command.ReadOnly != 0 && cmd.Cats&command.CatScripting == 0 { // a script's own commands have read, not the script
 		c.remember()
 	}
-	if c.dirty > 0 {
-		c.st.dirty.Add(int64(c.dirty))
+	if c.Dirty > 0 {
+		c.st.dirty.Add(int64(c.Dirty))
 		switch {
-		case !c.tx.Journalling():
-			if c.e.alert.Load()&alertReplica != 0 && !c.tx.Replays() {
-				c.e.ownKeys.wrote(c.e, c.db, c.keys)
+		case !c.Tx.Journalling():
+			if c.e.alert.Load()&alertReplica != 0 && !c.Tx.Replays() {
+				c.e.ownKeys.wrote(c.e, c.DB, c.Keys)
 			}
-		case !c.told:
-			if c.replaced == nil {
-				c.replaced = c.args
+		case !c.Told:
+			if c.Replaced == nil {
+				c.Replaced = c.Args
 			}
-			c.journal(c.replaced)
+			c.Journal(c.Replaced)
 		}
 	}
-	c.replaced, c.told = nil, false
+	c.Replaced, c.Told = nil, false
 	return err
 }
 
-// journal hands a record to the journal. What a transaction does stands between MULTI and EXEC there.
-func (c *client) journal(words [][]byte) {
+// Journal hands a record to the journal. What a transaction does stands between MULTI and EXEC there.
+func (c *client) Journal(words [][]byte) {
 	words = c.byOwnName(words)
 	if c.counts {
 		c.spread += len(c.e.replicas.online()) * wireBytes(words...)
 	}
 	if c.script != nil {
-		c.script.record(c.db, words)
+		c.script.record(c.DB, words)
 		return
 	}
 	if c.multi != nil && c.multi.running && !c.multi.recorded {
 		c.multi.recorded = true
-		c.tx.Record(c.db, wordMULTI)
+		c.Tx.Record(c.DB, wordMULTI)
 	}
-	c.tx.Record(c.db, words)
+	c.Tx.Record(c.DB, words)
 }
 
 // reject answers a command that was not run.
-func (c *client) reject(cmd *command, err error) {
+func (c *client) reject(cmd *command.Row, err error) {
 	c.fail(c.refused(cmd, err))
 	c.closeOnReplicaWrite(err)
 	if cmd != nil {
-		c.st.row(cmd.id).rejected.Add(1)
+		c.st.row(cmd.ID).rejected.Add(1)
 	}
 }
 
 // fail writes an error reply and counts it by its code.
 func (c *client) fail(err error) {
 	s := err.Error()
-	c.w.Out = resp.AppendError(c.w.Out, s)
+	c.W.Out = resp.AppendError(c.W.Out, s)
 	c.e.countError(s)
 }
 

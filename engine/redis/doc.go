@@ -1,7 +1,8 @@
 // Package redis is the Redis personality: it turns the Redis protocol into calls of the core.
 //
-// The nouns. A command is a row of the table (command.go, table.go) and a function in a cmd_<family>.go file. A
-// client is the session of one connection and all that a handler sees. The Engine holds what clients share.
+// The nouns. A command is a row (internal/command) and a function. The commands of data types are in the families under
+// internal/types, listed in families.go; server commands are in the cmd_*.go files here. A client is the session of one
+// connection. It embeds the command.Context that the families' handlers see. The Engine holds what clients share.
 //
 // A request's path: the loop reads, Feed parses in place (package resp), the table gives the row, the dispatcher
 // applies what the row's flags ask for, locks the keys that the row's key specs name, calls the handler, hands a
@@ -23,7 +24,7 @@
 //
 // # Events and pub/sub
 //
-// A handler announces each key that it changes, under the key's lock (event.go). Clients that watch or cache the key are notified. A keyspace event is
+// A handler announces each key that it changes, under the key's lock (internal/command/event.go). Clients that watch or cache the key are notified. A keyspace event is
 // published if notify-keyspace-events asks for it and there are subscriptions. Events are queued under the lock, so they are in the order of the changes,
 // and published before the reply is sent, when the request has released all locks. Messages that transactions and scripts publish go the same way.
 // Lock order: delivery of events, patterns, channel, connection, the loop's mailbox.

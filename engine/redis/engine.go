@@ -21,9 +21,9 @@ import (
 	"github.com/cachesrv/cachesrv/engine/delivery"
 	"github.com/cachesrv/cachesrv/engine/insight"
 	"github.com/cachesrv/cachesrv/engine/redis/acl"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/latency"
 	"github.com/cachesrv/cachesrv/engine/redis/persistence"
-	"github.com/cachesrv/cachesrv/engine/redis/value"
 )
 
 // Version is the version of Redis whose commands and replies this engine follows.
@@ -40,6 +40,7 @@ type Engine struct {
 	started  time.Time
 	runID    string
 	server   atomic.Pointer[engine.Server]
+	shared   command.Server // what the families see
 
 	users      *acl.Book
 	denials    acl.Log
@@ -49,25 +50,18 @@ type Engine struct {
 	aclMax     *config.Value // acllog-max-len
 
 	// Settings that every request reads.
-	maxBulk  *config.Value
-	compress *config.Value // rdbcompression
 	tracking *config.Value
-	limits   *value.Limits
-	maxReply int           // bytes of a reply that repeats what is there
-	hllLimit *config.Value // hll-sparse-max-bytes
 
 	certUser       *config.Value // tls-auth-clients-user
 	clientMemory   *config.Value // maxmemory-clients
 	evictLooked    atomic.Int64  // on clock: when all clients were last looked at
 	evictedClients atomic.Int64
 
-	events    events
 	registry  registry
 	alert     atomic.Uint32 // reasons to look twice at every request
 	monitors  monitors
 	pause     pause
 	trackers  trackers
-	claims    claims
 	slow      slowlog
 	sizes     sizes
 	latency   latency.Monitor
@@ -77,9 +71,7 @@ type Engine struct {
 	perWorker [shards]atomic.Pointer[counters]
 
 	watching, watchedKeys atomic.Int64 // clients with watched keys, and those keys
-	expiredFields         atomic.Int64
 
-	hits         sync.Pool // of *geoHits
 	transactions sync.Pool // of *transaction
 	agents       sync.Pool // of *agent
 	scripts      *scripting
@@ -122,17 +114,12 @@ func New(store *core.Store, settings *config.Settings, log hclog.Logger) (*Engin
 		table:        newTable(familiesFor(settings)),
 		started:      time.Now(),
 		runID:        hex.EncodeToString(id),
-		maxBulk:      settings.Value("proto-max-bulk-len"),
-		compress:     settings.Value("rdbcompression"),
 		tracking:     settings.Value("latency-tracking"),
-		hllLimit:     settings.Value("hll-sparse-max-bytes"),
 		certUser:     settings.Value("tls-auth-clients-user"),
 		clientMemory: settings.Value("maxmemory-clients"),
-		limits:       value.NewLimits(settings),
-		maxReply:     usualMaxReply,
 		errorKinds:   xsync.NewMapOf[string, *xsync.Counter](),
-		claims:       claims{xsync.NewMapOf[uint64, *oldest]()},
 	}
+	e.shared.Init(store, settings, log, e.table.types)
 	e.follower = newFollower(e)
 	e.changelog.init(e)
 	e.data.Init(kept{e}, store, settings, log, e.changelog.Log)
@@ -148,10 +135,9 @@ func New(store *core.Store, settings *config.Settings, log hclog.Logger) (*Engin
 	e.agents.New = func() any { return new(agent) }
 	e.scripts = newScripting(e)
 	store.OnLost(e.lost)
-	store.SetParts(&parts{store.NewTx().Arena(), e.limits, &e.events, &e.expiredFields})
-	e.events.to, e.events.store = &e.registry, store
-	e.registry.init(&e.events)
-	store.SetListener(&e.events)
+	e.shared.Events.Init(store, &e.registry)
+	e.registry.init(&e.shared.Events)
+	store.SetListener(&e.shared.Events)
 	e.trackers.init(e)
 	e.insight = insight.New(store, e.lookups)
 	e.slow.after = settings.Value("slowlog-log-slower-than")
@@ -179,10 +165,13 @@ func New(store *core.Store, settings *config.Settings, log hclog.Logger) (*Engin
 		settings.OnChange(name, func(string) { e.limitClients() })
 	}
 	notify := settings.Value("notify-keyspace-events")
-	e.events.ask(class(notify.Int()))
-	settings.OnChange("notify-keyspace-events", func(string) { e.events.ask(class(notify.Int())) })
+	e.shared.Events.Ask(command.Class(notify.Int()))
+	settings.OnChange("notify-keyspace-events", func(string) { e.shared.Events.Ask(command.Class(notify.Int())) })
 	e.users = acl.NewBook(e.table.forRules())
-	return e, e.openUsers()
+	if err := e.openUsers(); err != nil {
+		return e, err
+	}
+	return e, e.shared.Start(e.table.families)
 }
 
 // SetFiles says where the data is kept; without it that is the machine's file system. Call it before anything is loaded.
@@ -204,7 +193,8 @@ func (e *Engine) Name() string { return "redis" }
 
 // Open makes the session of a new connection.
 func (e *Engine) Open(conn *engine.Conn) engine.Session {
-	c := &client{e: e, conn: conn}
+	c := &client{}
+	c.init(e, conn)
 	c.logOut()
 	c.recognize()
 	return c
@@ -225,9 +215,9 @@ func (e *Engine) Refusal(reason engine.Refusal) []byte {
 const protectedText = "-DENIED Redis is running in protected mode because protected mode is enabled and no password is set for the default user. In this mode connections are only accepted from the loopback interface. If you want to connect from external computers to Redis you may adopt one of the following solutions: 1) Just disable protected mode sending the command 'CONFIG SET protected-mode no' from the loopback interface by connecting to Redis from the same host the server is running, however MAKE SURE Redis is not publicly accessible from internet if you do so. Use CONFIG REWRITE to make this change permanent. 2) Alternatively you can just disable the protected mode by editing the Redis configuration file, and setting the protected mode option to 'no', and then restarting the server. 3) If you started the server manually just for testing, restart it with the '--protected-mode no' option. 4) Setup a an authentication password for the default user. NOTE: You only need to do one of the above things in order for the server to start accepting connections from the outside.\r\n"
 
 // guard applies enable-debug-command, or enable-module-command to the subcommands of MODULE.
-func (c *client) guard(cmd *command) error {
+func (c *client) guard(cmd *command.Row) error {
 	setting, refusal := "enable-debug-command", errDebugOff
-	if cmd.parent != nil {
+	if cmd.Parent != nil {
 		setting, refusal = "enable-module-command", errModuleOff
 	}
 	if c.allows(setting) {

@@ -2,10 +2,11 @@
 
 package redis
 
+import "github.com/cachesrv/cachesrv/engine/redis/internal/command"
+
 var (
-	errTimeoutFloat error = replyError("ERR timeout is not a float or out of range")
-	errUnblocked    error = replyError("UNBLOCKED client unblocked via CLIENT UNBLOCK")
-	errUnblockHow   error = replyError("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR")
-	errLocalRange   error = replyError("ERR value is out of range, value must between 0 and 1")
-	errNoAppend     error = replyError("ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.")
+	errUnblocked  error = command.ReplyError("UNBLOCKED client unblocked via CLIENT UNBLOCK")
+	errUnblockHow error = command.ReplyError("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR")
+	errLocalRange error = command.ReplyError("ERR value is out of range, value must between 0 and 1")
+	errNoAppend   error = command.ReplyError("ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.")
 )

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // listener turns events on and gives a connection that hears them all, and one that makes them.
@@ -113,16 +114,16 @@ func TestEventsNeedListeners(t *testing.T) {
 	c := r.client()
 	c.want("+OK\r\n", "CONFIG", "SET", "notify-keyspace-events", "KEAmn")
 	c.want("+OK\r\n", "SET", "k", "v")
-	if r.e.events.on.Load() != 0 || r.e.events.waiting.Load() {
+	if r.e.shared.Events.On.Load() != 0 || r.e.shared.Events.Waiting.Load() {
 		t.Error("events are queued for nobody")
 	}
 	sub := dial(t, r.listen())
 	sub.expect(told("subscribe", "a", 1), "SUBSCRIBE", "a")
-	if class(r.e.events.on.Load()) != 1<<14-1 {
-		t.Errorf("%b", r.e.events.on.Load())
+	if command.Class(r.e.shared.Events.On.Load()) != 1<<14-1 {
+		t.Errorf("%b", r.e.shared.Events.On.Load())
 	}
 	sub.expect(told("unsubscribe", "a", 0), "UNSUBSCRIBE")
-	if r.e.events.on.Load() != 0 {
+	if r.e.shared.Events.On.Load() != 0 {
 		t.Error("still on")
 	}
 }
@@ -130,17 +131,17 @@ func TestEventsNeedListeners(t *testing.T) {
 // A big delivery leaves no big buffers.
 func TestEventBuffersGivenBack(t *testing.T) {
 	r := newRig(t, core.Options{})
-	ev := &r.e.events
-	for range 2 * keepEvents {
-		ev.add(0, "set", []byte(strings.Repeat("k", 100)))
+	ev := &r.e.shared.Events
+	for range 2 * command.KeepEvents {
+		ev.Add(0, "set", []byte(strings.Repeat("k", 100)))
 	}
-	ev.deliver()
-	if ev.spare.list != nil || ev.spare.text != nil || len(ev.list) != 0 {
+	ev.Deliver()
+	if ev.Spare.List != nil || ev.Spare.Text != nil || len(ev.List) != 0 {
 		t.Error("kept")
 	}
-	ev.add(0, "set", []byte("k"))
-	ev.deliver()
-	if ev.spare.list == nil {
+	ev.Add(0, "set", []byte("k"))
+	ev.Deliver()
+	if ev.Spare.List == nil {
 		t.Error("a small one is not kept")
 	}
 }
@@ -187,18 +188,18 @@ var quietChanges = map[string]string{
 func TestEveryChangeIsAnnounced(t *testing.T) {
 	r := newRig(t, core.Options{})
 	for _, cmd := range r.e.table.rows {
-		text, ok := changes[cmd.full]
-		if cmd.flags&write == 0 && !ok || cmd.run == nil {
+		text, ok := changes[cmd.Full]
+		if cmd.Flags&command.Write == 0 && !ok || cmd.Run == nil {
 			continue
 		}
-		if _, quiet := quietChanges[cmd.full]; quiet || cmd.flags&write != 0 && cmd.flags&noscript != 0 && !ok {
+		if _, quiet := quietChanges[cmd.Full]; quiet || cmd.Flags&command.Write != 0 && cmd.Flags&command.NoScript != 0 && !ok {
 			continue
 		}
 		if !ok {
-			t.Errorf("%s: no request that changes something", cmd.full)
+			t.Errorf("%s: no request that changes something", cmd.Full)
 			continue
 		}
-		r.announces(cmd.full, strings.Split(text, "; "))
+		r.announces(cmd.Full, strings.Split(text, "; "))
 	}
 }
 
@@ -244,13 +245,13 @@ func BenchmarkEventUnheard(b *testing.B) {
 	r := newRig(b, core.Options{})
 	c := r.client()
 	c.do("SET", "k", "v")
-	c.w, c.tx = &engine.Worker{}, r.store.NewTx()
-	c.tx.Enter()
-	defer c.tx.Leave()
+	c.W, c.Tx = &engine.Worker{}, r.store.NewTx()
+	c.Tx.Enter()
+	defer c.Tx.Leave()
 	k := r.store.Key([]byte("k"))
-	c.tx.Lock1(k)
-	defer c.tx.Unlock()
+	c.Tx.Lock1(k)
+	defer c.Tx.Unlock()
 	for b.Loop() {
-		c.event(classString, "set", k)
+		c.Event(command.ClassString, "set", k)
 	}
 }

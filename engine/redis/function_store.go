@@ -11,6 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/script"
 )
 
@@ -91,11 +92,11 @@ func (l *librarySet) place(name string) (i int, found bool) {
 func (l *librarySet) with(lib *script.Library, replace bool) (*librarySet, error) {
 	old := l.library(lib.Name)
 	if old != nil && !replace {
-		return nil, errorf("ERR Library '%s' already exists", lib.Name)
+		return nil, command.Errorf("ERR Library '%s' already exists", lib.Name)
 	}
 	for _, f := range lib.Functions {
 		if other := l.function([]byte(f.Name)); other != nil && other.Library != old {
-			return nil, errorf("ERR Function %s already exists", f.Name)
+			return nil, command.Errorf("ERR Function %s already exists", f.Name)
 		}
 	}
 	set := l.without(old)
@@ -140,7 +141,7 @@ func (s *scripting) compile(source string) (*script.Library, error) {
 	r.forget(s.functions.load())
 	lib, err := r.state.Load(source, s.e.keyPositions, nil, script.Limits{Memory: scriptMemory})
 	if err != nil {
-		return nil, replyError(err.Error())
+		return nil, command.ReplyError(err.Error())
 	}
 	return lib, nil
 }
@@ -170,11 +171,11 @@ func (l *librarySet) restore(libs []*script.Library, policy string) (*librarySet
 	seen := map[string]bool{}
 	for _, lib := range libs {
 		if seen[lib.Name] {
-			return nil, errorf("ERR Library '%s' already exists", lib.Name)
+			return nil, command.Errorf("ERR Library '%s' already exists", lib.Name)
 		}
 		seen[lib.Name] = true
 		if policy != "replace" && l.library(lib.Name) != nil { // without the quotes of FUNCTION LOAD
-			return nil, errorf("ERR Library %s already exists", lib.Name)
+			return nil, command.Errorf("ERR Library %s already exists", lib.Name)
 		}
 		var err error
 		if l, err = l.with(lib, policy == "replace"); err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/group"
 	"github.com/cachesrv/cachesrv/engine/group/member"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // membership is the zero value without a group. It is a member.Server.
@@ -65,15 +66,15 @@ func (g *membership) idle(alert uint32) bool {
 
 // refuse gives the error of a command that a member does not run at the moment. The clocks are those that the client has read for its batch and for its statistics: to read
 // them for every command was 7 % of a pipelined GET.
-func (g *membership) refuse(c *client, cmd *command) error {
-	leased, waits := g.LeasedAt(g.began+c.run.start, c.tx.Now()*int64(time.Millisecond)), g.durability.Int() != 0
+func (g *membership) refuse(c *client, cmd *command.Row) error {
+	leased, waits := g.LeasedAt(g.began+c.run.start, c.Tx.Now()*int64(time.Millisecond)), g.durability.Int() != 0
 	if c.run.leased = leased && !waits; c.run.leased {
 		return nil
 	}
 	switch alert := g.e.alert.Load(); {
 	case alert&alertLoading != 0:
 		return nil
-	case g.arbiter && c.has(cmd, write|readonly):
+	case g.arbiter && c.has(cmd, command.Write|command.ReadOnly):
 		return errArbiter
 	case waits && alert&alertReplica != 0 && !g.e.cluster.on && c.looks(cmd) && int64(g.began+c.run.start) < g.wary.Load():
 		return errNotPrimary
@@ -116,8 +117,8 @@ func (g *membership) replicas() (n int) {
 }
 
 // looks tells whether a command shows data.
-func (c *client) looks(cmd *command) bool {
-	return cmd.cats&catScripting != 0 || c.has(cmd, readonly|write)
+func (c *client) looks(cmd *command.Row) bool {
+	return cmd.Cats&command.CatScripting != 0 || c.has(cmd, command.ReadOnly|command.Write)
 }
 
 // Lease implements member.Server.

@@ -10,9 +10,10 @@ import (
 
 	"github.com/cachesrv/cachesrv/engine/changelog"
 	"github.com/cachesrv/cachesrv/engine/group"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-var errNoGoodReplica error = replyError("NOGOODSLAVE No suitable replica to promote")
+var errNoGoodReplica error = command.ReplyError("NOGOODSLAVE No suitable replica to promote")
 
 const (
 	handoverPatience = 10 * time.Second // until a replica has everything, if the client does not say
@@ -22,25 +23,25 @@ const (
 
 // FAILOVER [TO host port] [TIMEOUT milliseconds]
 func cmdGroupFAILOVER(c *client) error {
-	s := scanner{args: c.args[1:]}
+	s := command.Scanner{Args: c.Args[1:]}
 	to, patience := "", handoverPatience
-	for s.more() {
-		if v, is := s.option("timeout"); is {
-			ms := s.integer(v, errNotInt)
-			if patience = milliseconds(ms); s.err == nil && ms <= 0 {
-				s.fail(errFailoverTimeout)
+	for s.More() {
+		if v, is := s.Option("timeout"); is {
+			ms := s.Integer(v, command.ErrNotInt)
+			if patience = command.Milliseconds(ms); s.Err == nil && ms <= 0 {
+				s.Fail(errFailoverTimeout)
 			}
-		} else if len(s.args) > 2 && s.word("to") {
-			port := s.integer(s.args[1], errNotInt)
-			to = net.JoinHostPort(string(s.args[0]), strconv.FormatInt(port, 10))
-			s.args = s.args[2:]
+		} else if len(s.Args) > 2 && s.Word("to") {
+			port := s.Integer(s.Args[1], command.ErrNotInt)
+			to = net.JoinHostPort(string(s.Args[0]), strconv.FormatInt(port, 10))
+			s.Args = s.Args[2:]
 		} else {
-			s.fail(errGroupFailover)
+			s.Fail(errGroupFailover)
 		}
 	}
 	switch m := c.e.group.Present(); {
-	case s.err != nil:
-		return s.err
+	case s.Err != nil:
+		return s.Err
 	case m == nil:
 		return errOutside
 	case c.e.follower.following.Load():
@@ -54,7 +55,7 @@ func cmdGroupFAILOVER(c *client) error {
 		c.e.replicas.hand.end()
 		return errClosing
 	}
-	c.ok()
+	c.OK()
 	return nil
 }
 
@@ -127,7 +128,7 @@ func cmdSENTINELleave(c *client) error { return c.orderMember(c.e.group.Depart) 
 
 // orderMember suspends the client until an operator's order has been carried out.
 func (c *client) orderMember(order func() error) error {
-	if string(c.args[2]) != c.e.settings.Get("group") {
+	if string(c.Args[2]) != c.e.settings.Get("group") {
 		return errNoMaster
 	}
 	c.e.group.operator.Store(c.conn)
@@ -137,7 +138,7 @@ func (c *client) orderMember(order func() error) error {
 
 // SENTINEL FAILOVER master-name
 func cmdSENTINELfailover(c *client) error {
-	s, m, err := c.agreed(string(c.args[2]))
+	s, m, err := c.agreed(string(c.Args[2]))
 	if err != nil {
 		return err
 	}
@@ -151,6 +152,6 @@ func cmdSENTINELfailover(c *client) error {
 	}) {
 		return errClosing
 	}
-	c.ok()
+	c.OK()
 	return nil
 }

@@ -5,6 +5,7 @@ package redis
 import (
 	"strconv"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/stat"
 )
 
@@ -18,7 +19,7 @@ func exporterSamples(r *reading, give func(stat.Sample)) {
 	if p := r.primary(); p != nil {
 		give(stat.Sample{Name: "slave_info", Kind: stat.KindGauge, Help: "1 on a replica, with its primary as labels.", Value: 1, Labels: []stat.Label{
 			{Name: "master_host", Value: p.host}, {Name: "master_port", Value: strconv.Itoa(p.port)},
-			{Name: "read_only", Value: strconv.Itoa(flagOf(r.e.settings.Bool("replica-read-only")))},
+			{Name: "read_only", Value: strconv.Itoa(command.FlagOf(r.e.settings.Bool("replica-read-only")))},
 		}})
 	}
 }

@@ -4,6 +4,7 @@ package redis
 
 import (
 	"github.com/cachesrv/cachesrv/engine/group/member"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/stat"
 )
 
@@ -12,7 +13,7 @@ var groupRows = []infoRow{
 	stat.Text("group_status", ofMember(func(g *membership) any { return g.status().Code })),
 	stat.Text("group_status_reason", ofMember(func(g *membership) any { return g.status().Reason })),
 	stat.Gauge("group_ready", "1 while this member is ready; otherwise group_status has the reason.", "", ofMember(func(g *membership) any {
-		return flagOf(g.status().Code == member.StatusOK)
+		return command.FlagOf(g.status().Code == member.StatusOK)
 	})),
 	stat.Gauge("group_previous_secrets", "Secrets that are no longer configured but still accepted; 0 when a rotation has finished.", "", inGroup(func(g *membership) any {
 		if m := g.Present(); m != nil {
@@ -28,11 +29,11 @@ var groupRows = []infoRow{
 	})),
 	stat.Gauge("group_in_touch", "1 while this member is in contact with the Raft leader.", "", inGroup(func(g *membership) any {
 		m := g.Present()
-		return flagOf(m != nil && m.InTouch())
+		return command.FlagOf(m != nil && m.InTouch())
 	})),
 	stat.Gauge("group_decides", "1 while this member is the Raft leader.", "", inGroup(func(g *membership) any {
 		m := g.Present()
-		return flagOf(m != nil && m.Leads())
+		return command.FlagOf(m != nil && m.Leads())
 	})),
 	stat.Gauge("group_voters", "Raft voters; a majority of them is the quorum.", "", inGroup(func(g *membership) any {
 		m := g.Present()
@@ -43,10 +44,10 @@ var groupRows = []infoRow{
 	})),
 	stat.Gauge("group_votes", "1 if this member is a Raft voter.", "", inGroup(func(g *membership) any {
 		m := g.Present()
-		return flagOf(m != nil && m.Votes())
+		return command.FlagOf(m != nil && m.Votes())
 	})),
 	stat.Gauge("group_takes_writes", "1 while this server is the primary of its group, and has a lease.", "", inGroup(func(g *membership) any {
-		return flagOf(g.e.alert.Load()&alertReplica == 0 && g.Leased())
+		return command.FlagOf(g.e.alert.Load()&alertReplica == 0 && g.Leased())
 	})),
 	stat.Gauge("group_heirs", "In-sync replicas.", "", inGroup(func(g *membership) any {
 		if g.Present() == nil {

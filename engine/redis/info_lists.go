@@ -10,13 +10,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/stat"
 )
 
 var commandRows = each[rowTotals]{prefix: "cmdstat_", label: "cmd", visit: func(r *reading, one func(string, rowTotals)) {
 	for _, cmd := range r.e.table.rows {
-		if t := r.e.totals(cmd.id); t.calls > 0 || t.rejected > 0 || t.failed > 0 {
-			one(cmd.full, t)
+		if t := r.e.totals(cmd.ID); t.calls > 0 || t.rejected > 0 || t.failed > 0 {
+			one(cmd.Full, t)
 		}
 	}
 }, rows: []stat.Row[rowTotals]{
@@ -72,13 +73,13 @@ var databaseRows = each[databaseFigures]{label: "db", visit: func(r *reading, on
 // latencyRows are the percentiles that latency-tracking-info-percentiles names, of each command.
 type latencyRows struct{}
 
-func (latencyRows) each(r *reading, one func(cmd *command, shares []float64, times []time.Duration)) {
+func (latencyRows) each(r *reading, one func(cmd *command.Row, shares []float64, times []time.Duration)) {
 	shares := *r.e.shares.Load()
 	if len(shares) == 0 {
 		return
 	}
 	for _, cmd := range r.e.table.rows {
-		t := r.e.totals(cmd.id)
+		t := r.e.totals(cmd.ID)
 		if t.times == nil {
 			continue
 		}
@@ -91,26 +92,26 @@ func (latencyRows) each(r *reading, one func(cmd *command, shares []float64, tim
 }
 
 func (s latencyRows) lines(r *reading, out *infoText) {
-	s.each(r, func(cmd *command, shares []float64, times []time.Duration) {
+	s.each(r, func(cmd *command.Row, shares []float64, times []time.Duration) {
 		line := make([]string, len(shares))
 		for i := range shares {
 			line[i] = fmt.Sprintf("p%s=%.3f", strconv.FormatFloat(math.Round(shares[i]*1e8)/1e6, 'f', -1, 64), micro(times[i]))
 		}
-		out.add("latency_percentiles_usec_"+cmd.full, strings.Join(line, ","))
+		out.add("latency_percentiles_usec_"+cmd.Full, strings.Join(line, ","))
 	})
 }
 
 func (s latencyRows) samples(r *reading, give func(stat.Sample)) {
 	for _, cmd := range r.e.table.rows {
-		if t := r.e.totals(cmd.id); t.times != nil {
+		if t := r.e.totals(cmd.ID); t.times != nil {
 			give(stat.Sample{Name: "commands_latencies_usec", Kind: stat.KindHistogram, Help: "Microseconds that the calls of a command took.",
-				Labels: []stat.Label{{Name: "cmd", Value: cmd.full}}, Histogram: t.histogram()})
+				Labels: []stat.Label{{Name: "cmd", Value: cmd.Full}}, Histogram: t.histogram()})
 		}
 	}
-	s.each(r, func(cmd *command, shares []float64, times []time.Duration) {
+	s.each(r, func(cmd *command.Row, shares []float64, times []time.Duration) {
 		for i := range shares {
 			give(stat.Sample{Name: "latency_percentiles_usec", Kind: stat.KindGauge, Help: "Latency percentiles of a command in microseconds.",
-				Labels: []stat.Label{{Name: "cmd", Value: cmd.full}, {Name: "quantile", Value: strconv.FormatFloat(shares[i], 'g', -1, 64)}}, Value: micro(times[i])})
+				Labels: []stat.Label{{Name: "cmd", Value: cmd.Full}, {Name: "quantile", Value: strconv.FormatFloat(shares[i], 'g', -1, 64)}}, Value: micro(times[i])})
 		}
 	})
 }

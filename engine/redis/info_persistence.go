@@ -5,12 +5,13 @@ package redis
 import (
 	"time"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/persistence"
 	"github.com/cachesrv/cachesrv/engine/stat"
 )
 
 var persistenceRows = []infoRow{
-	stat.Gauge("loading", "1 while the data is being loaded.", "loading_dump_file", func(r *reading) any { return flagOf(r.e.data.Progress.On()) }),
+	stat.Gauge("loading", "1 while the data is being loaded.", "loading_dump_file", func(r *reading) any { return command.FlagOf(r.e.data.Progress.On()) }),
 	stat.Gauge("disk_unanswered_seconds", "Duration of the current disk stall.", "", func(r *reading) any { silent, _ := r.e.data.Unanswered(); return int64(silent / time.Second) }),
 	stat.Text("disk_unanswered_call", func(r *reading) any {
 		if silent, call := r.e.data.Unanswered(); silent >= time.Second {
@@ -18,7 +19,7 @@ var persistenceRows = []infoRow{
 		}
 		return nil
 	}),
-	stat.Text("async_loading", func(r *reading) any { return flagOf(r.e.follower.loadsBeside()) }),
+	stat.Text("async_loading", func(r *reading) any { return command.FlagOf(r.e.follower.loadsBeside()) }),
 	// What is copied here is what waits to be written.
 	stat.Gauge("current_cow_peak", "Peak bytes buffered for the disk by the running snapshot.", "current_cow_peak_bytes", func(r *reading) any { return r.e.spoolFigures().peak }),
 	stat.Gauge("current_cow_size", "Bytes buffered for the disk by the running snapshot.", "current_cow_size_bytes", func(r *reading) any { return r.e.spoolFigures().waiting }),
@@ -48,7 +49,7 @@ func (e *Engine) walked() (done, keys int64) {
 
 var saveRows = []infoRow{
 	stat.Gauge("rdb_changes_since_last_save", "Changes since the last snapshot.", "", func(r *reading) any { return r.e.data.Unsaved() }),
-	stat.Gauge("rdb_bgsave_in_progress", "1 while a snapshot is being saved or sent to a replica.", "", func(r *reading) any { return flagOf(r.saves().Running >= 0) }),
+	stat.Gauge("rdb_bgsave_in_progress", "1 while a snapshot is being saved or sent to a replica.", "", func(r *reading) any { return command.FlagOf(r.saves().Running >= 0) }),
 	stat.Gauge("rdb_last_save_time", "When the latest snapshot was saved, in Unix time.", "rdb_last_save_timestamp_seconds", func(r *reading) any { return r.saves().Last }),
 	stat.Gauge("rdb_last_bgsave_status", "1 unless the latest snapshot has failed.", "", func(r *reading) any { return good(!r.saves().Failed) }),
 	stat.Gauge("rdb_last_bgsave_time_sec", "Seconds that the latest snapshot took, -1 if none.", "rdb_last_bgsave_duration_sec", func(r *reading) any { return wholeSeconds(r.saves().Took) }),
@@ -60,9 +61,9 @@ var saveRows = []infoRow{
 }
 
 var appendOnlyRows = []infoRow{
-	stat.Gauge("aof_enabled", "1 if the append-only file is enabled.", "", func(r *reading) any { return flagOf(r.aof().On) }),
-	stat.Gauge("aof_rewrite_in_progress", "1 while the append-only file is being rewritten.", "", func(r *reading) any { return flagOf(r.aof().Rewriting) }),
-	stat.Gauge("aof_rewrite_scheduled", "1 while a rewrite waits for a snapshot to end.", "", func(r *reading) any { return flagOf(r.aof().Scheduled) }),
+	stat.Gauge("aof_enabled", "1 if the append-only file is enabled.", "", func(r *reading) any { return command.FlagOf(r.aof().On) }),
+	stat.Gauge("aof_rewrite_in_progress", "1 while the append-only file is being rewritten.", "", func(r *reading) any { return command.FlagOf(r.aof().Rewriting) }),
+	stat.Gauge("aof_rewrite_scheduled", "1 while a rewrite waits for a snapshot to end.", "", func(r *reading) any { return command.FlagOf(r.aof().Scheduled) }),
 	stat.Gauge("aof_last_rewrite_time_sec", "Seconds that the latest rewrite took, -1 if none.", "aof_last_rewrite_duration_sec", func(r *reading) any { return wholeSeconds(r.aof().Took) }),
 	stat.Gauge("aof_current_rewrite_time_sec", "Seconds that the running rewrite has taken, -1 if none.", "aof_current_rewrite_duration_sec", func(r *reading) any { return wholeSeconds(r.aof().Running) }),
 	stat.Gauge("aof_last_bgrewrite_status", "1 unless the latest rewrite has failed.", "", func(r *reading) any { return good(r.aof().Failures == 0) }),
@@ -74,9 +75,9 @@ var appendOnlyRows = []infoRow{
 	stat.Text("module_fork_last_cow_size", zero),
 	stat.Gauge("aof_current_size", "Bytes of the append-only file.", "aof_current_size_bytes", ofLog(func(f persistence.LogFigures) any { return f.Size })),
 	stat.Gauge("aof_base_size", "Bytes of the append-only file after its latest rewrite.", "aof_base_size_bytes", ofLog(func(f persistence.LogFigures) any { return f.Base })),
-	stat.Gauge("aof_pending_rewrite", "1 while a rewrite waits for a snapshot to end.", "", ofLog(func(f persistence.LogFigures) any { return flagOf(f.Scheduled) })),
+	stat.Gauge("aof_pending_rewrite", "1 while a rewrite waits for a snapshot to end.", "", ofLog(func(f persistence.LogFigures) any { return command.FlagOf(f.Scheduled) })),
 	stat.Gauge("aof_buffer_length", "Bytes that wait to be written to the append-only file.", "", ofLog(func(f persistence.LogFigures) any { return f.Buffer })),
-	stat.Gauge("aof_pending_bio_fsync", "1 while the append-only file is being synced.", "", ofLog(func(f persistence.LogFigures) any { return flagOf(f.Syncing) })),
+	stat.Gauge("aof_pending_bio_fsync", "1 while the append-only file is being synced.", "", ofLog(func(f persistence.LogFigures) any { return command.FlagOf(f.Syncing) })),
 	stat.Gauge("aof_delayed_fsync", "Times that writers waited for the disk.", "", ofLog(func(f persistence.LogFigures) any { return f.Delayed })),
 }
 
@@ -91,7 +92,7 @@ func ofLog(read func(persistence.LogFigures) any) func(*reading) any {
 }
 
 var backupRows = []infoRow{
-	stat.Gauge("backup_in_progress", "1 while a backup is in progress.", "", ofBackups(func(f persistence.BackupFigures) any { return flagOf(f.Running >= 0) })),
+	stat.Gauge("backup_in_progress", "1 while a backup is in progress.", "", ofBackups(func(f persistence.BackupFigures) any { return command.FlagOf(f.Running >= 0) })),
 	stat.Gauge("backup_current_time_sec", "Seconds that the running backup has taken, -1 if none.", "backup_current_duration_sec", ofBackups(func(f persistence.BackupFigures) any { return wholeSeconds(f.Running) })),
 	stat.Gauge("backup_last_status", "1 if the latest backup succeeded, 0 if it failed.", "", ofBackups(func(f persistence.BackupFigures) any {
 		if f.Made+f.Failures == 0 {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine/changelog"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/stat"
 )
 
@@ -30,7 +31,7 @@ var replicationRows = []infoRow{
 		return stat.Shown{Text: "down"}
 	})),
 	stat.Gauge("master_last_io_seconds_ago", "Seconds since data was last received from the primary, -1 without a link.", "", asReplica(func(f *primaryFigures) any { return f.heard })),
-	stat.Gauge("master_sync_in_progress", "1 while a full sync from the primary is in progress.", "", asReplica(func(f *primaryFigures) any { return flagOf(f.copying) })),
+	stat.Gauge("master_sync_in_progress", "1 while a full sync from the primary is in progress.", "", asReplica(func(f *primaryFigures) any { return command.FlagOf(f.copying) })),
 	stat.Text("slave_read_repl_offset", asReplica(func(f *primaryFigures) any { return f.read })),
 	stat.Gauge("slave_repl_offset", "Replication offset that this replica has applied.", "", asReplica(func(f *primaryFigures) any { return f.applied })),
 	stat.Gauge("slave_repl_lag_seconds", "Age of the oldest change that has been received and not applied; while the link is down, the time since it went down.", "", asReplica(func(f *primaryFigures) any { return lagSeconds(f.lag) })),
@@ -49,7 +50,7 @@ var replicationRows = []infoRow{
 	stat.Text("slave_read_only", asReplicaFlag("replica-read-only")),
 	stat.Text("replica_announced", asReplicaFlag("replica-announced")),
 	stat.Gauge("repl_discarded_bytes", "Bytes of this server's replication history that a full sync discarded.", "", asReplica(func(f *primaryFigures) any { return f.discarded })),
-	stat.Gauge("slave_repl_fault", "1 while this replica must not be promoted: it could not apply a write, or refuses a full sync.", "", asReplica(func(f *primaryFigures) any { return flagOf(f.fault != "") })),
+	stat.Gauge("slave_repl_fault", "1 while this replica must not be promoted: it could not apply a write, or refuses a full sync.", "", asReplica(func(f *primaryFigures) any { return command.FlagOf(f.fault != "") })),
 	stat.Text("slave_repl_fault_reason", asReplica(func(f *primaryFigures) any { return unlessEmpty(f.fault) })),
 
 	stat.Text("repl_discarded_file", func(r *reading) any { return unlessEmpty(oneLine(r.e.follower.latestCopy())) }),
@@ -83,7 +84,7 @@ var replicationRows = []infoRow{
 		}
 		return -1
 	}),
-	stat.Gauge("repl_backlog_active", "1 while the replication backlog is active.", "repl_backlog_is_active", func(r *reading) any { return flagOf(r.stream().fed) }),
+	stat.Gauge("repl_backlog_active", "1 while the replication backlog is active.", "repl_backlog_is_active", func(r *reading) any { return command.FlagOf(r.stream().fed) }),
 	stat.Gauge("repl_backlog_size", "Configured size of the replication backlog in bytes.", "replication_backlog_bytes", func(r *reading) any { return r.e.settings.Int("repl-backlog-size") }),
 	stat.Gauge("repl_backlog_first_byte_offset", "First offset in the replication backlog.", "", func(r *reading) any {
 		if !r.stream().fed {
@@ -146,7 +147,7 @@ func unlessEmpty(text string) any {
 
 func asReplicaFlag(name string) func(*reading) any {
 	return func(r *reading) any {
-		return asReplica(func(*primaryFigures) any { return flagOf(r.e.settings.Bool(name)) })(r)
+		return asReplica(func(*primaryFigures) any { return command.FlagOf(r.e.settings.Bool(name)) })(r)
 	}
 }
 
@@ -242,7 +243,7 @@ var replicaRows = each[replicaFigures]{label: "replica", visit: func(r *reading,
 	stat.Gauge("offset", "Replication offset of a replica.", "connected_slave_offset_bytes", func(f replicaFigures) any { return f.offset }),
 	stat.Gauge("lag", "Seconds since a replica's last acknowledgement.", "connected_slave_lag_seconds", func(f replicaFigures) any { return f.lag }),
 	stat.Gauge("lag_ms", "Age of the oldest change that a replica has not applied.", "connected_slave_replication_lag_seconds", func(f replicaFigures) any { return lagSeconds(f.behind) }),
-	stat.Gauge("online", "1 if a replica has completed its sync and is online.", "connected_slave_online", func(f replicaFigures) any { return flagOf(f.state == phaseNames[phaseOnline]) }),
+	stat.Gauge("online", "1 if a replica has completed its sync and is online.", "connected_slave_online", func(f replicaFigures) any { return command.FlagOf(f.state == phaseNames[phaseOnline]) }),
 }}
 
 // streamFigures are those of the change log as replicas see it.

@@ -15,6 +15,7 @@ import (
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/delivery"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/stat"
 )
 
@@ -50,7 +51,7 @@ var serverRows = []infoRow{
 	stat.Text("executable", func(*reading) any { executable, _ := os.Executable(); return executable }),
 	stat.Text("config_file", func(r *reading) any { return r.e.settings.File() }),
 	stat.Text("config_loads", func(r *reading) any { return r.e.settings.Loads() }), // who has sent SIGHUP sees here that all is done
-	stat.Gauge("io_threads_active", "1 while more than one network loop runs.", "", func(r *reading) any { return flagOf(r.net().Loops > 1) }),
+	stat.Gauge("io_threads_active", "1 while more than one network loop runs.", "", func(r *reading) any { return command.FlagOf(r.net().Loops > 1) }),
 	stat.Text("shutdown_in_milliseconds", func(r *reading) any {
 		if end := r.e.stopping.deadline.Load(); end != 0 {
 			return max(end-time.Now().UnixMilli(), 0)
@@ -173,7 +174,7 @@ func readCPU() (f cpuFigures) {
 }
 
 var clusterRows = []infoRow{
-	stat.Gauge("cluster_enabled", "1 in cluster mode.", "", func(r *reading) any { return flagOf(r.e.cluster.on || r.e.cluster.single.Load()) }),
+	stat.Gauge("cluster_enabled", "1 in cluster mode.", "", func(r *reading) any { return command.FlagOf(r.e.cluster.on || r.e.cluster.single.Load()) }),
 }
 
 var debugRows = []infoRow{

@@ -25,7 +25,7 @@ var statsRows = []infoRow{
 	stat.Counter("sync_full", "Full syncs with replicas.", "replica_resyncs_full", func(r *reading) any { return r.e.replicas.figures.full.Load() }),
 	stat.Counter("sync_partial_ok", "Accepted partial resync requests.", "replica_partial_resync_accepted", func(r *reading) any { return r.e.replicas.figures.partial.Load() }),
 	stat.Counter("sync_partial_err", "Rejected partial resync requests.", "replica_partial_resync_denied", func(r *reading) any { return r.e.replicas.figures.refused.Load() }),
-	stat.Counter("expired_subkeys", "Fields of hashes that expired.", "expired_subkeys_total", func(r *reading) any { return r.e.expiredFields.Load() }),
+	stat.Counter("expired_subkeys", "Fields of hashes that expired.", "expired_subkeys_total", func(r *reading) any { return r.e.shared.ExpiredFields.Load() }),
 	stat.Counter("expired_keys", "Keys that expired.", "expired_keys_total", func(r *reading) any { return r.store().Expired }),
 	stat.Text("expired_stale_perc", func(*reading) any { return "0.00" }),
 	stat.Text("expired_time_cap_reached_count", zero),
@@ -94,7 +94,7 @@ func (e *Engine) countFigures() (f countFigures) {
 // restores is how many payloads have been read.
 func (e *Engine) restores() (n int64) {
 	for _, name := range []string{"restore", "restore-asking"} {
-		n += e.totals(e.table.original(name).id).calls
+		n += e.totals(e.table.original(name).ID).calls
 	}
 	return n
 }
@@ -102,7 +102,7 @@ func (e *Engine) restores() (n int64) {
 // commandTime is how long commands have run, together.
 func (e *Engine) commandTime() (sum time.Duration) {
 	for _, cmd := range e.table.rows {
-		sum += time.Duration(e.totals(cmd.id).nanos)
+		sum += time.Duration(e.totals(cmd.ID).nanos)
 	}
 	return sum
 }

@@ -109,7 +109,7 @@ func (f *fake) state() string {
 	b.WriteString(digest)
 	for db := range 2 {
 		f.do("select", strconv.Itoa(db))
-		f.tx = f.worker.Tx
+		f.Tx = f.worker.Tx
 		names := []string{}
 		f.worker.Tx.Enter()
 		f.worker.Tx.Each(db, func(it core.Item) bool {

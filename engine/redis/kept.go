@@ -9,6 +9,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/changelog"
 	"github.com/cachesrv/cachesrv/engine/redis/aof"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/persistence"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
@@ -62,7 +63,7 @@ func (k kept) Unfollow()                  { k.changelog.unfollow() }
 // Applier runs the records of an append-only file.
 func (k kept) Applier() persistence.Applier {
 	a := k.NewApplier(0)
-	a.late, a.c.tx.Cause = true, core.CauseLoad
+	a.late, a.c.Tx.Cause = true, core.CauseLoad
 	return a
 }
 
@@ -127,6 +128,7 @@ func (e *Engine) Close() {
 		e.group.Leave()
 	})
 	e.data.Close(wait)
+	e.shared.Close()
 }
 
 // changes counts all changes of the data since the start.
@@ -137,7 +139,7 @@ func (e *Engine) changes() (n int64) {
 
 // unlogged is the error for writes while the append-only file cannot be written.
 func (e *Engine) unlogged() error {
-	return errorf("MISCONF Errors writing to the AOF file: %s", e.data.WhyUnlogged())
+	return command.Errorf("MISCONF Errors writing to the AOF file: %s", e.data.WhyUnlogged())
 }
 
 // flushedAll notes that the request has emptied all databases. It is called while the store is still held; when nothing is locked any more, the client

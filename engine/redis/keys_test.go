@@ -13,6 +13,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/racing"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
@@ -67,23 +68,23 @@ var (
 )
 
 // randomLine makes a command line for a row, with keys from key0 to key7, and gives those.
-func randomLine(row *command, rnd *rand.Rand) (line, declared []string) {
-	line = []string{row.name}
-	if row.parent != nil {
-		line = []string{row.parent.name, row.name}
+func randomLine(row *command.Row, rnd *rand.Rand) (line, declared []string) {
+	line = []string{row.Name}
+	if row.Parent != nil {
+		line = []string{row.Parent.Name, row.Name}
 	}
-	if args := typical[row.full]; rnd.IntN(4) == 0 {
+	if args := typical[row.Full]; rnd.IntN(4) == 0 {
 		line = append(line, strings.Fields(args)...)
 	}
-	for len(line) < max(row.arity, -row.arity) || row.arity < 0 && rnd.IntN(2) == 0 {
+	for len(line) < max(row.Arity, -row.Arity) || row.Arity < 0 && rnd.IntN(2) == 0 {
 		line = append(line, wordPool[rnd.IntN(len(wordPool))])
 	}
-	if row.parent == nil && strings.HasPrefix(row.name, "restore") && rnd.IntN(2) == 0 {
+	if row.Parent == nil && strings.HasPrefix(row.Name, "restore") && rnd.IntN(2) == 0 {
 		line[2], line[3] = "0", dumped
 	}
-	for walk := row.walkKeys(words(line)); walk.next(); {
-		line[walk.arg] = "key" + strconv.Itoa(rnd.IntN(8))
-		declared = append(declared, line[walk.arg])
+	for walk := row.WalkKeys(words(line)); walk.Next(); {
+		line[walk.Arg] = "key" + strconv.Itoa(rnd.IntN(8))
+		declared = append(declared, line[walk.Arg])
 	}
 	return line, declared
 }
@@ -97,14 +98,14 @@ func TestKeysDeclaredAreKeysTouched(t *testing.T) {
 	tx := r.store.NewTx()
 	touchedBy := map[string]map[int]bool{}
 	for _, row := range r.e.table.rows {
-		if !row.hasKeys() || row.flags&ownLocks != 0 { // of scripts, TestScriptKeys shows it
+		if !row.HasKeys() || row.Flags&command.OwnLocks != 0 { // of scripts, TestScriptKeys shows it
 			continue
 		}
-		rnd := rand.New(rand.NewPCG(1, uint64(nameHash([]byte(row.full))))) // its own: a new row changes no other's lines
+		rnd := rand.New(rand.NewPCG(1, uint64(nameHash([]byte(row.Full))))) // its own: a new row changes no other's lines
 		c.do("flushall")
 		seen := map[int]bool{}
-		touchedBy[row.full] = seen
-		c.denyBlocking = row.flags&blocking != 0 // nobody would come to wake it up
+		touchedBy[row.Full] = seen
+		c.DenyBlocking = row.Flags&command.Blocking != 0 // nobody would come to wake it up
 		for range 150 {
 			for k := range 8 { // something to find
 				if make := rnd.IntN(2 * len(makers)); make < len(makers) {
@@ -163,48 +164,48 @@ func words(line []string) (args [][]byte) {
 }
 
 func TestKeyWalk(t *testing.T) {
-	second := []keySpec{{access: ow, find: func(args [][]byte) (int, int, bool) { n := min(len(args)-1, 2); return n, n, false }}}
-	keyword := []keySpec{{access: ro, first: 1, last: -1, step: 1, keyword: "streams", limit: 2}}
+	second := []command.KeySpec{{Access: command.OW, Find: func(args [][]byte) (int, int, bool) { n := min(len(args)-1, 2); return n, n, false }}}
+	keyword := []command.KeySpec{{Access: command.RO, First: 1, Last: -1, Step: 1, Keyword: "streams", Limit: 2}}
 	for _, c := range []struct {
-		specs []keySpec
+		specs []command.KeySpec
 		line  string
 		want  []int
 		bad   bool
-		old   legacy
+		old   command.Legacy
 	}{
-		{oneKey(ro), "x a b c d", []int{1}, false, legacy{1, 1, 1}},
-		{keyAt(2, ro), "x a b", []int{2}, false, legacy{2, 2, 1}},
-		{keyAt(2, ro), "x a", nil, false, legacy{2, 2, 1}},
-		{keySpan(2, ro), "x a b c d", []int{1, 2}, false, legacy{1, 2, 1}},
-		{allKeys(ro), "x a b c", []int{1, 2, 3}, false, legacy{1, -1, 1}},
-		{allKeys(ro), "x", nil, false, legacy{1, -1, 1}},
-		{pairs(ow), "x a b c d", []int{1, 3}, false, legacy{1, -1, 2}},
-		{pairs(ow), "x a b c d e", []int{1, 3, 5}, false, legacy{1, -1, 2}},
-		{fromTo(ro, ow), "x a b c d e", []int{1, 2}, false, legacy{1, 2, 1}},
-		{toAll(ow, ro), "x a b c", []int{1, 2, 3}, false, legacy{1, -1, 1}},
-		{countedAt(1, ro), "x 2 a b c", []int{2, 3}, false, legacy{}},
-		{countedAt(1, ro), "x 0 a", nil, true, legacy{}},
-		{countedAt(1, ro), "x 3 a b", nil, true, legacy{}},
-		{countedAt(1, ro), "x a b", nil, true, legacy{}},
-		{countedAt(1, ro), "x 9223372036854775807 b", nil, true, legacy{}},
-		{countedAt(1, ro), "x", nil, true, legacy{}},
-		{toCounted(ow, ro), "x d 2 a b c", []int{1, 3, 4}, false, legacy{1, 1, 1}},
-		{keyword, "x count 2 streams a b 0 0", []int{4, 5}, false, legacy{}},
-		{keyword, "x Streams a 0", []int{2}, false, legacy{}},
-		{keyword, "x a b c", nil, false, legacy{}},
-		{second, "x a b c", []int{2}, false, legacy{}},
-		{nil, "x a b", nil, false, legacy{}},
+		{command.OneKey(command.RO), "x a b c d", []int{1}, false, command.Legacy{1, 1, 1}},
+		{command.KeyAt(2, command.RO), "x a b", []int{2}, false, command.Legacy{2, 2, 1}},
+		{command.KeyAt(2, command.RO), "x a", nil, false, command.Legacy{2, 2, 1}},
+		{command.KeySpan(2, command.RO), "x a b c d", []int{1, 2}, false, command.Legacy{1, 2, 1}},
+		{command.AllKeys(command.RO), "x a b c", []int{1, 2, 3}, false, command.Legacy{1, -1, 1}},
+		{command.AllKeys(command.RO), "x", nil, false, command.Legacy{1, -1, 1}},
+		{command.Pairs(command.OW), "x a b c d", []int{1, 3}, false, command.Legacy{1, -1, 2}},
+		{command.Pairs(command.OW), "x a b c d e", []int{1, 3, 5}, false, command.Legacy{1, -1, 2}},
+		{command.FromTo(command.RO, command.OW), "x a b c d e", []int{1, 2}, false, command.Legacy{1, 2, 1}},
+		{command.ToAll(command.OW, command.RO), "x a b c", []int{1, 2, 3}, false, command.Legacy{1, -1, 1}},
+		{command.CountedAt(1, command.RO), "x 2 a b c", []int{2, 3}, false, command.Legacy{}},
+		{command.CountedAt(1, command.RO), "x 0 a", nil, true, command.Legacy{}},
+		{command.CountedAt(1, command.RO), "x 3 a b", nil, true, command.Legacy{}},
+		{command.CountedAt(1, command.RO), "x a b", nil, true, command.Legacy{}},
+		{command.CountedAt(1, command.RO), "x 9223372036854775807 b", nil, true, command.Legacy{}},
+		{command.CountedAt(1, command.RO), "x", nil, true, command.Legacy{}},
+		{command.ToCounted(command.OW, command.RO), "x d 2 a b c", []int{1, 3, 4}, false, command.Legacy{1, 1, 1}},
+		{keyword, "x count 2 streams a b 0 0", []int{4, 5}, false, command.Legacy{}},
+		{keyword, "x Streams a 0", []int{2}, false, command.Legacy{}},
+		{keyword, "x a b c", nil, false, command.Legacy{}},
+		{second, "x a b c", []int{2}, false, command.Legacy{}},
+		{nil, "x a b", nil, false, command.Legacy{}},
 	} {
-		cmd := &command{keys: c.specs}
+		cmd := &command.Row{Keys: c.specs}
 		var got []int
-		walk := cmd.walkKeys(words(strings.Fields(c.line)))
-		for walk.next() {
-			got = append(got, walk.arg)
+		walk := cmd.WalkKeys(words(strings.Fields(c.line)))
+		for walk.Next() {
+			got = append(got, walk.Arg)
 		}
-		if !slices.Equal(got, c.want) || walk.bad != c.bad {
-			t.Errorf("%+v of %q: %v bad=%v, want %v %v", c.specs, c.line, got, walk.bad, c.want, c.bad)
+		if !slices.Equal(got, c.want) || walk.Bad != c.bad {
+			t.Errorf("%+v of %q: %v bad=%v, want %v %v", c.specs, c.line, got, walk.Bad, c.want, c.bad)
 		}
-		if old := legacyRange(c.specs); old != c.old {
+		if old := command.LegacyRange(c.specs); old != c.old {
 			t.Errorf("%+v: legacy %v, want %v", c.specs, old, c.old)
 		}
 	}

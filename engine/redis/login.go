@@ -183,7 +183,7 @@ func (c *client) login(name, password []byte) error {
 		}
 		c.logOut()
 	}
-	c.e.denials.Add(acl.Event{Reason: acl.DeniedAuth, Context: c.context(), Object: string(c.args[0]), Username: string(name), Client: string(c.describe(nil, c.conn))},
+	c.e.denials.Add(acl.Event{Reason: acl.DeniedAuth, Context: c.context(), Object: string(c.Args[0]), Username: string(name), Client: string(c.describe(nil, c.conn))},
 		time.Now(), c.e.aclMax.Int())
 	if from := c.address(); from.IsValid() {
 		c.e.penalties.Failed(from, c.e.clock(), c.maxDelay())

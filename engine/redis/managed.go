@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // renameAll applies the setting rename-commands. No command may take the original name of another one, because the
@@ -30,7 +32,7 @@ func (t *table) renameAll(pairs string) error {
 func CheckRenames(pairs string) error { return newTable(families()).renameAll(pairs) }
 
 // original finds a command by its own name, also if it is renamed.
-func (t *table) original(name string) *command {
+func (t *table) original(name string) *command.Row {
 	if t.own != nil {
 		return t.own[name]
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
@@ -109,7 +110,7 @@ func (m *migration) refusals(n int) (list []string, err error) {
 }
 
 func targetError(refusal string) error {
-	return replyError("ERR Target instance replied with error: " + refusal)
+	return command.ReplyError("ERR Target instance replied with error: " + refusal)
 }
 
 // answer reads one reply, which is a line of a bounded length.

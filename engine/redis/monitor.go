@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // The reasons for which the dispatcher looks twice at a request. While there are none, they cost one load of a word that nobody writes.
@@ -66,21 +67,21 @@ func (c *client) endMonitor() {
 // show tells the monitors about the command that c has just run. from is what stands for the client's address, "" for the address
 // itself; a command of a script comes from "lua". failed: the handler gave an error; a script or function that did so has not begun, and was not shown yet.
 // Transactions and scripts call it for each of their commands. Call it only while alertMonitor is set.
-func (c *client) show(cmd *command, from string, failed bool) {
-	if cmd.flags&admin == 0 {
-		began := cmd.flags&skipMonitor != 0 && !failed // then all but those who want to know the time have been shown it
+func (c *client) show(cmd *command.Row, from string, failed bool) {
+	if cmd.Flags&command.Admin == 0 {
+		began := cmd.Flags&command.SkipMonitor != 0 && !failed // then all but those who want to know the time have been shown it
 		c.showTo(cmd, from, c.e.clock()-c.run.start, func(f *monitorFilter) bool { return !began || f.timed() })
 	}
 }
 
 // showBefore is show for a command that has itself shown before it runs, as one does that runs others.
 func (c *client) showBefore() {
-	c.showTo(c.cmd, "", 0, func(f *monitorFilter) bool { return !f.timed() })
+	c.showTo(c.Cmd, "", 0, func(f *monitorFilter) bool { return !f.timed() })
 }
 
 // showTo shows the command to those monitors whose filter lets it pass. The line is written once, and nobody waits
 // for a monitor: one that does not take what it is sent is closed at the limit of normal clients.
-func (c *client) showTo(cmd *command, from string, took time.Duration, those func(f *monitorFilter) bool) {
+func (c *client) showTo(cmd *command.Row, from string, took time.Duration, those func(f *monitorFilter) bool) {
 	ms := &c.e.monitors
 	ms.mu.RLock()
 	defer ms.mu.RUnlock()
@@ -122,9 +123,9 @@ func appendShown(b []byte, c *client, from string, most int64) ([]byte, bool) {
 	micro := strconv.Itoa(1_000_000 + now.Nanosecond()/1000)
 	b = append(append(b, '.'), micro[1:]...)
 	b = append(b, " ["...)
-	b = strconv.AppendInt(b, int64(c.db), 10)
+	b = strconv.AppendInt(b, int64(c.DB), 10)
 	b = append(append(append(b, ' '), from...), ']')
-	for i, a := range c.args {
+	for i, a := range c.Args {
 		if most > 0 && int64(len(b)+len(a)) > most {
 			return b, false
 		}

@@ -10,14 +10,15 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/redis/glob"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // monitorFilter is what a monitor asked for; all of it must hold. The zero value lets everything pass. It never changes.
 type monitorFilter struct {
 	user     []byte
-	patterns [][]byte   // one of them matches one of the command's keys
-	commands []*command // one of them it is, or a subcommand of one
-	db       int64      // and one; 0 for any
+	patterns [][]byte       // one of them matches one of the command's keys
+	commands []*command.Row // one of them it is, or a subcommand of one
+	db       int64          // and one; 0 for any
 	slower   time.Duration
 	sample   int64 // one in so many, at random
 }
@@ -26,18 +27,18 @@ type monitorFilter struct {
 func (f *monitorFilter) timed() bool { return f.slower > 0 }
 
 // passes tells whether c's current request is to be shown.
-func (f *monitorFilter) passes(c *client, cmd *command, took time.Duration) bool {
+func (f *monitorFilter) passes(c *client, cmd *command.Row, took time.Duration) bool {
 	switch {
 	case took < f.slower:
 		return false
-	case f.db != 0 && f.db != int64(c.db)+1:
+	case f.db != 0 && f.db != int64(c.DB)+1:
 		return false
-	case f.commands != nil && !slices.Contains(f.commands, cmd) && (cmd.parent == nil || !slices.Contains(f.commands, cmd.parent)):
+	case f.commands != nil && !slices.Contains(f.commands, cmd) && (cmd.Parent == nil || !slices.Contains(f.commands, cmd.Parent)):
 		return false
 	case f.user != nil && string(f.user) != c.public.user.Load().Name:
 		return false
 	case f.patterns != nil && !slices.ContainsFunc(f.patterns, func(p []byte) bool {
-		return slices.ContainsFunc(c.keys, func(k core.Key) bool { return glob.Match(p, k.Name) })
+		return slices.ContainsFunc(c.Keys, func(k core.Key) bool { return glob.Match(p, k.Name) })
 	}):
 		return false
 	}
@@ -46,36 +47,36 @@ func (f *monitorFilter) passes(c *client, cmd *command, took time.Duration) bool
 
 // readMonitorFilter reads the options of MONITOR.
 func (c *client) readMonitorFilter(args [][]byte) (*monitorFilter, error) {
-	f, s := new(monitorFilter), scanner{args: args}
+	f, s := new(monitorFilter), command.Scanner{Args: args}
 	number := func(v []byte, least int64) int64 {
-		n := s.integer(v, errNotInt)
+		n := s.Integer(v, command.ErrNotInt)
 		if n < least {
-			s.fail(errNotInt)
+			s.Fail(command.ErrNotInt)
 		}
 		return n
 	}
-	for s.more() {
-		if v, ok := s.option("user"); ok {
+	for s.More() {
+		if v, ok := s.Option("user"); ok {
 			f.user = bytes.Clone(v)
-		} else if v, ok := s.option("match"); ok {
+		} else if v, ok := s.Option("match"); ok {
 			f.patterns = append(f.patterns, bytes.Clone(v))
-		} else if v, ok := s.option("command"); ok {
+		} else if v, ok := s.Option("command"); ok {
 			cmd := c.e.table.findFull(v)
 			if cmd == nil {
 				return nil, errUnknown([][]byte{v})
 			}
 			f.commands = append(f.commands, cmd)
-		} else if v, ok := s.option("db"); ok {
-			if f.db = number(v, 0) + 1; s.err == nil && f.db > int64(c.e.store.Databases()) {
-				return nil, errDBRange
+		} else if v, ok := s.Option("db"); ok {
+			if f.db = number(v, 0) + 1; s.Err == nil && f.db > int64(c.e.store.Databases()) {
+				return nil, command.ErrDBRange
 			}
-		} else if v, ok := s.option("slower"); ok {
+		} else if v, ok := s.Option("slower"); ok {
 			f.slower = time.Duration(min(number(v, 0), 1<<40)) * time.Microsecond
-		} else if v, ok := s.option("sample"); ok {
+		} else if v, ok := s.Option("sample"); ok {
 			f.sample = number(v, 1)
 		} else {
-			return nil, errSyntax
+			return nil, command.ErrSyntax
 		}
 	}
-	return f, s.err
+	return f, s.Err
 }

@@ -21,9 +21,9 @@ import (
 func (r *rig) attachShadow() *shadow.Copy {
 	return shadow.Attach(r.t, r.store, func(view *core.Tx, it core.Item) string {
 		c := r.e.hand()
-		c.tx = view
+		c.Tx = view
 		var w rdb.Writer
-		c.writeValue(&w, it)
+		c.WriteValue(&w, it)
 		return string(w.Out)
 	})
 }

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // oomScore is what the server has told the kernel.
@@ -32,7 +34,7 @@ func (o *oomScore) init(e *Engine) {
 	o.follow()
 }
 
-var errOOMScore = replyError("Failed to set current oom_score_adj. Check server logs.")
+var errOOMScore = command.ReplyError("Failed to set current oom_score_adj. Check server logs.")
 
 // follow sets the score for the role that the server has now.
 func (o *oomScore) follow() {

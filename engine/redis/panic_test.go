@@ -13,6 +13,7 @@ import (
 	"github.com/cachesrv/cachesrv/core/vfs"
 	"github.com/cachesrv/cachesrv/core/vfs/faults"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 func panicAt(op faults.Op, name string) *faults.Rule {
@@ -69,7 +70,7 @@ func TestPanicInAFullSyncIsRetried(t *testing.T) {
 func TestPanicWhileApplyingAWriteIsRepaired(t *testing.T) {
 	primary, replica := newReplNode(t), newReplNode(t)
 	var panicked atomic.Bool
-	replica.e.table.find([]byte("append")).run = func(*client) error {
+	replica.e.table.find([]byte("append")).Run = func(*command.Context) error {
 		panicked.Store(true)
 		panic("test")
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/script"
 )
 
@@ -160,7 +161,7 @@ func (p *pause) resume() {
 
 // mayChange tells whether a request has to wait during a pause of writes: writes, commands such as PUBLISH whose effect replicas see, and scripts that do not
 // declare that they only read. For EXEC the queued requests count.
-func (c *client) mayChange(cmd *command, args [][]byte) bool {
+func (c *client) mayChange(cmd *command.Row, args [][]byte) bool {
 	if cmd == c.e.table.exec && c.multi != nil {
 		rest := c.multi.words
 		for _, q := range c.multi.requests {
@@ -171,23 +172,23 @@ func (c *client) mayChange(cmd *command, args [][]byte) bool {
 		}
 		return false
 	}
-	if cmd.declares != nil {
-		if flags, ok := cmd.declares(c.e, args); ok {
+	if cmd.Declares != nil {
+		if flags, ok := cmd.Declares(&c.Context, args); ok {
 			return flags&script.NoWrites == 0
 		}
 	}
-	return cmd.flags&(write|mayReplicate) != 0
+	return cmd.Flags&(command.Write|command.MayReplicate) != 0
 }
 
 // pausedFor tells whether a pause holds the current request back.
-func (c *client) pausedFor(cmd *command) bool {
+func (c *client) pausedFor(cmd *command.Row) bool {
 	c.e.pause.mu.Lock()
 	defer c.e.pause.mu.Unlock()
-	return c.e.pause.holdsBack(c, cmd, c.args)
+	return c.e.pause.holdsBack(c, cmd, c.Args)
 }
 
 // holdsBack is pausedFor for any request of c. mu is held.
-func (p *pause) holdsBack(c *client, cmd *command, args [][]byte) bool {
+func (p *pause) holdsBack(c *client, cmd *command.Row, args [][]byte) bool {
 	paused, most := p.end.After(time.Now()), p.most()
 	return paused && p.all || most == holdAll || (paused || most == holdWrites) && c.mayChange(cmd, args) ||
 		slices.ContainsFunc(p.moving, func(h *slotHold) bool { return h.holds(c, cmd, args) })
@@ -201,15 +202,15 @@ func (b *blocked) paused() bool {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.holdsBack(b.c, b.cmd, b.args)
+	return p.holdsBack(b.c, b.cmd, b.Args)
 }
 
 // holdBack suspends c if a pause holds its request back; the request comes again when the pause is over.
-func (c *client) holdBack(cmd *command) bool {
+func (c *client) holdBack(cmd *command.Row) bool {
 	p := &c.e.pause
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.holdsBack(c, cmd, c.args) {
+	if !p.holdsBack(c, cmd, c.Args) {
 		return false
 	}
 	p.suspend(c)
@@ -253,21 +254,21 @@ func (c *client) forgetPaused() {
 }
 
 // refusedUnsaved tells whether a command is refused while snapshots fail: those that write, and the one by which others look after the server.
-func (c *client) refusedUnsaved(cmd *command) bool {
-	return c.writes(cmd) || cmd.flags&denyUnsaved != 0
+func (c *client) refusedUnsaved(cmd *command.Row) bool {
+	return c.writes(cmd) || cmd.Flags&command.DenyUnsaved != 0
 }
 
 // writes tells whether a command changes data, or EXEC one of those that it runs.
-func (c *client) writes(cmd *command) bool {
+func (c *client) writes(cmd *command.Row) bool {
 	if cmd == c.e.table.exec && c.multi != nil {
-		return slices.ContainsFunc(c.multi.requests, func(q queued) bool { return q.cmd.flags&write != 0 })
+		return slices.ContainsFunc(c.multi.requests, func(q queued) bool { return q.cmd.Flags&command.Write != 0 })
 	}
-	return cmd.flags&write != 0
+	return cmd.Flags&command.Write != 0
 }
 
 // attend looks at what alert stands for: whether the request may go on.
-func (c *client) attend(cmd *command, alert uint32) error {
-	if c.monitor && cmd.flags&(write|readonly|mayReplicate) != 0 {
+func (c *client) attend(cmd *command.Row, alert uint32) error {
+	if c.monitor && cmd.Flags&(command.Write|command.ReadOnly|command.MayReplicate) != 0 {
 		return errMonitorData
 	}
 	switch {
@@ -277,7 +278,7 @@ func (c *client) attend(cmd *command, alert uint32) error {
 		return errUnsaved
 	case alert&alertFewReplicas != 0 && c.writes(cmd) && c.e.replicas.tooFew(alert):
 		return errFewReplicas
-	case alert&alertLoading != 0 && cmd.flags&loading == 0:
+	case alert&alertLoading != 0 && cmd.Flags&command.Loading == 0:
 		return errLoading
 	}
 	return nil

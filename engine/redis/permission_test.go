@@ -12,6 +12,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/racing"
 	"github.com/cachesrv/cachesrv/engine/redis/acl"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // as gives a client that is a user with these rules.
@@ -82,7 +83,7 @@ func TestR29WithoutRightsNoTrace(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(29, 1))
 	allowed, denied := 0, 0
 	for _, row := range r.e.table.rows {
-		if !row.hasKeys() || row.flags&ownLocks != 0 { // a script's commands are checked one by one
+		if !row.HasKeys() || row.Flags&command.OwnLocks != 0 { // a script's commands are checked one by one
 			continue
 		}
 		for range racing.Times(40) {
@@ -107,7 +108,7 @@ func TestR29WithoutRightsNoTrace(t *testing.T) {
 				}
 			}
 			eve := r.as("eve", rules)
-			eve.denyBlocking = true // it has no connection on which it could wait
+			eve.DenyBlocking = true // it has no connection on which it could wait
 			line, _ := randomLine(row, rnd)
 			r.now.Add(20_000)
 			before := r.content(tx)
@@ -165,20 +166,20 @@ func TestR29KeysCheckedAreKeysLocked(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(29, 2))
 	nobody := r.as("nobody", "+@all")
 	for _, row := range r.e.table.rows {
-		if !row.hasKeys() {
+		if !row.HasKeys() {
 			continue
 		}
 		for range 100 {
 			line, _ := randomLine(row, rnd)
 			args := words(line)
 			checked := map[int]bool{}
-			for _, k := range row.keyClaims(args, nil) {
+			for _, k := range keyClaims(row, args, nil) {
 				checked[k.Arg] = true
 			}
 			n := 0
-			for walk := row.walkKeys(args); walk.next(); n++ {
-				if !checked[walk.arg] && walk.access(args)&notKey == 0 {
-					t.Fatalf("%q: argument %d is locked and not checked", line, walk.arg)
+			for walk := row.WalkKeys(args); walk.Next(); n++ {
+				if !checked[walk.Arg] && walk.Access(args)&command.NotKey == 0 {
+					t.Fatalf("%q: argument %d is locked and not checked", line, walk.Arg)
 				}
 			}
 			if len(checked) > n {
@@ -201,10 +202,10 @@ func TestR8NothingBeforeAuthentication(t *testing.T) {
 	allowed := map[string]bool{"auth": true, "hello": true, "quit": true, "reset": true}
 	rnd := rand.New(rand.NewPCG(8, 8))
 	for _, row := range r.e.table.rows {
-		if allowed[row.full] != (row.flags&noAuth != 0) {
-			t.Errorf("%s: allowed before authentication: %v", row.full, row.flags&noAuth != 0)
+		if allowed[row.Full] != (row.Flags&command.NoAuth != 0) {
+			t.Errorf("%s: allowed before authentication: %v", row.Full, row.Flags&command.NoAuth != 0)
 		}
-		if row.run == nil || allowed[row.full] {
+		if row.Run == nil || allowed[row.Full] {
 			continue
 		}
 		c := r.client()
@@ -319,9 +320,9 @@ func TestChannels(t *testing.T) {
 func TestAgentsHaveTheRightsOfWhomTheyActFor(t *testing.T) {
 	r := newRig(t, core.Options{})
 	c := r.as("alice", "+@all ~a")
-	c.w, c.tx, c.st = c.worker, c.worker.Tx, r.e.counters(0)
-	c.tx.Enter()
-	defer c.tx.Leave()
+	c.attach(c.worker, r.e.counters(0))
+	c.Tx.Enter()
+	defer c.Tx.Leave()
 	a := c.borrow(c.client)
 	defer a.giveBack()
 	get := r.e.table.find([]byte("get"))
@@ -341,7 +342,7 @@ func TestAgentsHaveTheRightsOfWhomTheyActFor(t *testing.T) {
 func TestPermissionDoesNotAllocate(t *testing.T) {
 	r := newRig(t, core.Options{})
 	c := r.as("alice", "+get +set ~a* ~b*")
-	c.args = words([]string{"get", "bcd"})
+	c.Args = words([]string{"get", "bcd"})
 	get := r.e.table.find([]byte("get"))
 	if n := testing.AllocsPerRun(100, func() {
 		if c.permit(get) != nil {

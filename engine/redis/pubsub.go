@@ -11,6 +11,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/redis/glob"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
@@ -19,7 +20,7 @@ type registry struct {
 	channels, shards *xsync.MapOf[string, *channel]
 	patterns         patterns
 	subscriptions    atomic.Int64
-	events           *events // told when there are any subscriptions, and when there are none
+	events           *command.Events // told when there are any subscriptions, and when there are none
 }
 
 // channel is one of them, or a pattern. mu is held for reading while a message is handed to the subscribers, which only queues it; so who has
@@ -43,16 +44,19 @@ type subscription struct {
 // What a subscription costs beside the bytes of its name: itself, a slot in its channel and one in its client's map, and the channel.
 const subscriptionBytes = 240
 
-func (r *registry) init(ev *events) {
+func (r *registry) init(ev *command.Events) {
 	r.channels, r.shards = xsync.NewMapOf[string, *channel](), xsync.NewMapOf[string, *channel]()
 	r.patterns.byName = map[string]*channel{}
 	r.events = ev
 }
 
+// Subscriptions implements command.Publisher.
+func (r *registry) Subscriptions() int64 { return r.subscriptions.Load() }
+
 // count takes note of subscriptions made and ended.
 func (r *registry) count(n int) {
 	if now := r.subscriptions.Add(int64(n)); now == int64(n) || now == 0 {
-		r.events.settle(r.subscriptions.Load)
+		r.events.Settle(r.subscriptions.Load)
 	}
 }
 
@@ -146,9 +150,9 @@ func (m *message) encoded(v3 bool) *engine.Message {
 	return *b
 }
 
-// publish sends a message to the subscribers of a channel and of the patterns that match it, and tells how many got it. Nothing may be
+// Publish sends a message to the subscribers of a channel and of the patterns that match it, and tells how many got it. Nothing may be
 // locked, and neither argument is kept.
-func (r *registry) publish(name, payload []byte) (receivers int) {
+func (r *registry) Publish(name, payload []byte) (receivers int) {
 	if ch := find(r.channels, name); ch != nil {
 		receivers = ch.send(&message{kind: "message", channel: name, payload: payload})
 	}
@@ -158,8 +162,8 @@ func (r *registry) publish(name, payload []byte) (receivers int) {
 	return receivers
 }
 
-// publishShard is publish for channels of their own kind, which no pattern matches.
-func (r *registry) publishShard(name, payload []byte) int {
+// PublishShard is publish for channels of their own kind, which no pattern matches.
+func (r *registry) PublishShard(name, payload []byte) int {
 	if ch := find(r.shards, name); ch != nil {
 		return ch.send(&message{kind: "smessage", channel: name, payload: payload})
 	}

@@ -267,7 +267,7 @@ func TestSubscriptionsEnd(t *testing.T) {
 // Joining and leaving from many sides at once leaves a registry that fits the subscriptions.
 func TestRegistryRaces(t *testing.T) {
 	r := newRig(t, core.Options{})
-	r.e.registry.init(&r.e.events)
+	r.e.registry.init(&r.e.shared.Events)
 	reg := &r.e.registry
 	var wg sync.WaitGroup
 	for i := range 4 {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/e2e/harness"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/syntax"
 )
 
@@ -26,36 +27,36 @@ func (t *table) reference() string {
 		"See [compatibility](coming-from.md#compatibility) for unsupported commands. The page is generated; do not edit it.\n")
 	group := ""
 	for _, cmd := range t.byGroup() {
-		if cmd.group != group {
-			group = cmd.group
+		if cmd.Group != group {
+			group = cmd.Group
 			b.WriteString("\n## " + upper(group[:1]) + group[1:] + "\n\n| Command | Since | Description | Complexity |\n|---|---|---|---|\n")
 		}
-		if cmd.run != nil {
+		if cmd.Run != nil {
 			t.referenceLine(&b, cmd)
 		}
-		for _, sub := range cmd.subs {
+		for _, sub := range cmd.Subs {
 			t.referenceLine(&b, sub)
 		}
 	}
 	return b.String()
 }
 
-func (t *table) referenceLine(b *strings.Builder, cmd *command) {
-	line := upper(strings.ReplaceAll(cmd.full, "|", " "))
-	if u := syntax.Usage(cmd.argdoc); u != "" {
+func (t *table) referenceLine(b *strings.Builder, cmd *command.Row) {
+	line := upper(strings.ReplaceAll(cmd.Full, "|", " "))
+	if u := syntax.Usage(cmd.ArgDoc); u != "" {
 		line += " " + u
 	}
-	b.WriteString("| `" + strings.ReplaceAll(line, "|", `\|`) + "` | " + cmd.since + " | " + cmd.sum + " | " + cmd.cost + " |\n")
+	b.WriteString("| `" + strings.ReplaceAll(line, "|", `\|`) + "` | " + cmd.Since + " | " + cmd.Sum + " | " + cmd.Cost + " |\n")
 }
 
 // byGroup lists the commands by group, each group by name.
-func (t *table) byGroup() []*command {
+func (t *table) byGroup() []*command.Row {
 	rows := slices.Clone(t.all)
-	slices.SortFunc(rows, func(a, b *command) int {
-		if d := strings.Compare(a.group, b.group); d != 0 {
+	slices.SortFunc(rows, func(a, b *command.Row) int {
+		if d := strings.Compare(a.Group, b.Group); d != 0 {
 			return d
 		}
-		return strings.Compare(a.name, b.name)
+		return strings.Compare(a.Name, b.Name)
 	})
 	return rows
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
@@ -49,9 +50,9 @@ func TestStreamFilterFindsWhatAReplicaLacks(t *testing.T) {
 // A new write command must be known to the filter, or be recorded as commands that Redis 7.0 has.
 func TestStreamFilterKnowsEveryNewerWrite(t *testing.T) {
 	for _, family := range families() {
-		for _, cmd := range family {
-			if cmd.flags&write != 0 && cmd.since >= "7.2" && commandFeature([]byte(strings.ToUpper(cmd.name))) == 0 {
-				t.Errorf("%s (since %s) is missing from commandFeature", cmd.name, cmd.since)
+		for _, cmd := range family.Commands {
+			if cmd.Flags&command.Write != 0 && cmd.Since >= "7.2" && commandFeature([]byte(strings.ToUpper(cmd.Name))) == 0 {
+				t.Errorf("%s (since %s) is missing from commandFeature", cmd.Name, cmd.Since)
 			}
 		}
 	}

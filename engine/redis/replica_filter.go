@@ -5,6 +5,7 @@ package redis
 import (
 	"encoding/binary"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
@@ -64,7 +65,7 @@ func (s *streamFilter) header(c byte) {
 	case c == '*' || c == '$':
 		s.mark, s.number = c, 0
 	case c >= '0' && c <= '9':
-		s.number = min(s.number*10+int64(c-'0'), recordedBulk)
+		s.number = min(s.number*10+int64(c-'0'), command.RecordedBulk)
 	case c == '\n' && s.mark == '*':
 		s.mark, s.index = 0, 0
 	case c == '\n' && s.mark == '$':

@@ -39,9 +39,9 @@ func (o *ownKeys) wrote(e *Engine, db int, keys []core.Key) {
 	o.lookLater(e)
 }
 
-// wroteIn notes a key that a client has written in another database than its own, which the dispatcher does not know of.
-func (c *client) wroteIn(db int, k core.Key) {
-	if c.e.alert.Load()&alertReplica != 0 && !c.tx.Replays() && !c.tx.Journalling() {
+// WroteIn notes a key that a client has written in another database than its own, which the dispatcher does not know of.
+func (c *client) WroteIn(db int, k core.Key) {
+	if c.e.alert.Load()&alertReplica != 0 && !c.Tx.Replays() && !c.Tx.Journalling() {
 		c.e.ownKeys.wrote(c.e, db, []core.Key{k})
 	}
 }
@@ -72,12 +72,12 @@ func (o *ownKeys) look(e *Engine) {
 		}
 		if n++; n%ownKeysBatch == 0 {
 			t.Leave()
-			e.events.deliver()
+			e.shared.Events.Deliver()
 			t.Enter()
 		}
 	}
 	t.Leave()
-	e.events.deliver()
+	e.shared.Events.Deliver()
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for k := range o.names { // written meanwhile

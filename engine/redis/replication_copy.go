@@ -223,17 +223,17 @@ func (c *fullCopy) swap() {
 	e := c.l.e
 	h := e.hand()
 	e.authorize(h)
-	h.tx.Enter()
-	h.tx.Exclusive(func() {
-		gone := h.tx.TakeOver()
+	h.Tx.Enter()
+	h.Tx.Exclusive(func() {
+		gone := h.Tx.TakeOver()
 		h.st.dirty.Add(int64(max(gone, 1)))
 		_ = e.scripts.functions.change(func(*librarySet) (*librarySet, error) { return c.load.libs, nil })
-		if h.tx.Ready() {
+		if h.Tx.Ready() {
 			h.serve()
 		}
 	})
-	h.tx.Leave()
-	e.events.deliver()
+	h.Tx.Leave()
+	e.shared.Events.Deliver()
 }
 
 // allowed refuses a copy without any data where that is more likely an accident: a primary that has lost its own and starts faster than anybody notices.

@@ -13,6 +13,7 @@ import (
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/changelog"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/script"
 )
 
@@ -227,21 +228,21 @@ func (e *Engine) restExpiry() {
 }
 
 // refuse gives the error of a command that a replica does not run for clients.
-func (f *follower) refuse(c *client, cmd *command) error {
-	if c.redirects && (c.has(cmd, write) || !c.readsReplica && c.has(cmd, readonly)) {
+func (f *follower) refuse(c *client, cmd *command.Row) error {
+	if c.redirects && (c.has(cmd, command.Write) || !c.readsReplica && c.has(cmd, command.ReadOnly)) {
 		if host, port, ok := f.primary(); ok {
 			return redirection("REDIRECT " + host + ":" + strconv.Itoa(port))
 		}
 	}
 	switch {
-	case f.readOnly.Bool() && c.has(cmd, write):
+	case f.readOnly.Bool() && c.has(cmd, command.Write):
 		if f.e.cluster.single.Load() {
 			if to := f.e.cluster.sendOn(c, cmd); to != nil {
 				return to
 			}
 		}
 		return errReadOnly
-	case f.outdated() && (cmd.flags&stale == 0 || !c.all(cmd, stale)):
+	case f.outdated() && (cmd.Flags&command.Stale == 0 || !c.all(cmd, command.Stale)):
 		return errMasterDown
 	}
 	return nil
@@ -262,13 +263,13 @@ func (f *follower) refuseScript(flags script.Flags, writes bool) error {
 }
 
 // has tells whether a command, or one that it is about to run as EXEC, has one of some flags; all, whether they all have.
-func (c *client) has(cmd *command, of flags) bool {
-	if cmd.flags&of != 0 {
+func (c *client) has(cmd *command.Row, of command.Flags) bool {
+	if cmd.Flags&of != 0 {
 		return true
 	}
 	if cmd == c.e.table.exec && c.multi != nil {
 		for _, q := range c.multi.requests {
-			if q.cmd.flags&of != 0 {
+			if q.cmd.Flags&of != 0 {
 				return true
 			}
 		}
@@ -276,10 +277,10 @@ func (c *client) has(cmd *command, of flags) bool {
 	return false
 }
 
-func (c *client) all(cmd *command, of flags) bool {
+func (c *client) all(cmd *command.Row, of command.Flags) bool {
 	if cmd == c.e.table.exec && c.multi != nil {
 		for _, q := range c.multi.requests {
-			if q.cmd.flags&of == 0 {
+			if q.cmd.Flags&of == 0 {
 				return false
 			}
 		}
@@ -288,9 +289,9 @@ func (c *client) all(cmd *command, of flags) bool {
 }
 
 var (
-	errReadOnly   error = replyError("READONLY You can't write against a read only replica.")
-	errMasterDown error = replyError("MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.")
-	errDismissed  error = replyError("UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)")
+	errReadOnly   error = command.ReplyError("READONLY You can't write against a read only replica.")
+	errMasterDown error = command.ReplyError("MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.")
+	errDismissed  error = command.ReplyError("UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)")
 )
 
 // dismissBlocked ends the connections of clients that wait for something that only a primary can give.

@@ -11,6 +11,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/changelog"
 	"github.com/cachesrv/cachesrv/engine/psync"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // readAtOnce is how much of the stream is applied in one step, unless a command is longer.
@@ -20,7 +21,7 @@ const readAtOnce = 64 << 10
 func (l *link) stream(conn *psync.Conn) error {
 	pos, db := l.e.changelog.Position()
 	s := streamer{l: l, to: l.e.NewApplier(int64(pos)), pos: pos, buf: make([]byte, 0, readAtOnce)}
-	s.to.c.tx.Cause = core.CauseReplication
+	s.to.c.Tx.Cause = core.CauseReplication
 	if db >= 0 {
 		s.to.Select(db)
 	}
@@ -110,7 +111,7 @@ func (s *streamer) apply() error {
 	taken, err := s.to.Feed(s.buf[s.fed:], int64(s.pos)+int64(s.fed))
 	s.fed += taken
 	if done := int(uint64(s.to.Applied) - s.pos); done > 0 {
-		l.e.changelog.Raw(s.buf[:done], s.to.c.db, s.gaps)
+		l.e.changelog.Raw(s.buf[:done], s.to.c.DB, s.gaps)
 		s.gaps = s.gaps[:0]
 		s.pos += uint64(done)
 		s.fed -= done
@@ -124,7 +125,7 @@ func (s *streamer) apply() error {
 
 // seen is told of commands that are not about data.
 func (s *streamer) seen(words [][]byte) {
-	if len(words) > 1 && equalFold(words[0], "replconf") && equalFold(words[1], "getack") {
+	if len(words) > 1 && command.EqualFold(words[0], "replconf") && command.EqualFold(words[1], "getack") {
 		s.l.asked = true
 	}
 }

@@ -12,16 +12,16 @@ import (
 
 func TestOpenArray(t *testing.T) {
 	c := newRig(t, core.Options{}).client()
-	c.w = c.worker
+	c.W = c.worker
 	for _, n := range []int{0, 1, 9, 10, 99, 100, 12345} {
 		c.worker.Out = append(c.worker.Out[:0], "before"...)
-		outer := c.openArray()
-		inner := c.openArray()
+		outer := c.OpenArray()
+		inner := c.OpenArray()
 		for range n {
-			c.integer(1)
+			c.Integer(1)
 		}
-		c.closeArray(inner, n)
-		c.closeArray(outer, n)
+		c.CloseArray(inner, n)
+		c.CloseArray(outer, n)
 		want := string(resp.AppendArray(resp.AppendArray([]byte("before"), n), n)) + strings.Repeat(":1\r\n", n)
 		if got := string(c.worker.Out); got != want {
 			t.Errorf("%d: got %.60q, want %.60q", n, got, want)

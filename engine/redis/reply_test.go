@@ -72,7 +72,7 @@ func TestRepliesAreOneValue(t *testing.T) {
 	r := newRig(t, core.Options{Databases: 4})
 	allowDebug(r.set)
 	c := r.client()
-	c.denyBlocking = true // it has no connection on which it could wait
+	c.DenyBlocking = true // it has no connection on which it could wait
 	rnd := rand.New(rand.NewPCG(11, 12))
 	words := []string{"", "a", "b", "c", "0", "1", "-1", "9223372036854775807", "-9223372036854775808", "1e400", "nan", "x\r\n+OK\r\n", "\x00", "\r", "\n", "nx", "xx", "get", "ex", "px",
 		"persist", "keepttl", "idx", "len", "match", "*", "[", "count", "type", "string", "replace", "db", "help", "docs", "info", "filterby", "pattern", "aclcat", "on", "yes", "default",
@@ -82,12 +82,12 @@ func TestRepliesAreOneValue(t *testing.T) {
 		"sync":            true, "psync": true, "save": true, "bgsave": true, "bgrewriteaof": true, "migrate": true} // they need a server around them
 	for range 60_000 {
 		row := r.e.table.rows[rnd.IntN(len(r.e.table.rows))]
-		if leftOut[row.full] || strings.HasSuffix(row.name, "subscribe") { // the latter answer once for each channel
+		if leftOut[row.Full] || strings.HasSuffix(row.Name, "subscribe") { // the latter answer once for each channel
 			continue
 		}
-		line := []string{row.name}
-		if row.parent != nil {
-			line = []string{row.parent.name, row.name}
+		line := []string{row.Name}
+		if row.Parent != nil {
+			line = []string{row.Parent.Name, row.Name}
 		}
 		for n := rnd.IntN(6); n > 0; n-- {
 			line = append(line, words[rnd.IntN(len(words))])
@@ -101,9 +101,9 @@ func TestRepliesAreOneValue(t *testing.T) {
 		if rnd.IntN(500) == 0 {
 			line = []string{"hello", strconv.Itoa(2 + rnd.IntN(2))}
 		}
-		was := c.v3
+		was := c.V3
 		reply := c.do(line...)
-		rest, err := oneValue(reply, was || c.v3)
+		rest, err := oneValue(reply, was || c.V3)
 		if err != nil || rest != "" {
 			t.Fatalf("%q: %v, %q too much; got %.300q", line, err, rest, reply)
 		}

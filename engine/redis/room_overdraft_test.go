@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 func TestWriteFromBelowTheLimitIsAdmitted(t *testing.T) {
@@ -16,7 +17,7 @@ func TestWriteFromBelowTheLimitIsAdmitted(t *testing.T) {
 	r.allSent()
 	r.store.SetMaxMemory(r.store.Memory().Used + 50_000)
 	w.all(":0\r\n"+gone("cached")+":1\r\n", "setbit bitmap 4000000 1", "getbit bitmap 4000000")
-	w.expect("-"+errOOM.Error()+"\r\n", "set", "next", "x")
+	w.expect("-"+command.ErrOOM.Error()+"\r\n", "set", "next", "x")
 }
 
 func TestOverdraftIsBounded(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/puzpuzpuz/xsync/v3"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/script"
 )
 
@@ -105,7 +106,7 @@ func (s *scriptCache) text(text []byte, pin bool) (*script.Script, error) {
 	}
 	code, err := script.Compile(string(text), s.keys)
 	if err != nil {
-		return nil, replyError(err.Error())
+		return nil, command.ReplyError(err.Error())
 	}
 	return s.add(code, pin), nil
 }
@@ -137,7 +138,7 @@ func (s *scriptCache) compiled(sc *cachedScript) (*script.Script, error) {
 	}
 	code, err := script.Compile(sc.Source, s.keys)
 	if err != nil {
-		return nil, replyError(err.Error())
+		return nil, command.ReplyError(err.Error())
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -2,6 +2,8 @@
 
 package redis
 
+import "github.com/cachesrv/cachesrv/engine/redis/internal/command"
+
 // keyPositions is the script package's question about one command written in a script: words that are not written out are nil, and more tells
 // that any number of words may follow. false: the keys may stand anywhere, or the command looks beyond them.
 func (e *Engine) keyPositions(words []*string, more bool) (at []int, ok bool) {
@@ -15,33 +17,33 @@ func (e *Engine) keyPositions(words []*string, more bool) (at []int, ok bool) {
 	if cmd == nil {
 		return nil, true // it will fail, and touch nothing
 	}
-	if len(cmd.subs) > 0 {
-		if len(words) < 2 || words[1] == nil || cmd.flags&ownSubs != 0 {
+	if len(cmd.Subs) > 0 {
+		if len(words) < 2 || words[1] == nil || cmd.Flags&command.OwnSubs != 0 {
 			return nil, false
 		}
-		if cmd = cmd.sub(args[1]); cmd == nil {
+		if cmd = cmd.Sub(args[1]); cmd == nil {
 			return nil, true
 		}
 	}
 	switch {
-	case cmd.flags&noscript != 0 || !more && !cmd.arityOK(len(args)):
+	case cmd.Flags&command.NoScript != 0 || !more && !cmd.ArityOK(len(args)):
 		return nil, true
-	case cmd.roams != nil || cmd.wide(args):
+	case cmd.Roams != nil || needsWholeStore(cmd, args):
 		return nil, false
 	}
-	for i := range cmd.keys {
-		switch s := &cmd.keys[i]; {
-		case s.access&notKey != 0:
-		case s.find != nil || s.keyword != "":
+	for i := range cmd.Keys {
+		switch s := &cmd.Keys[i]; {
+		case s.Access&command.NotKey != 0:
+		case s.Find != nil || s.Keyword != "":
 			return nil, false
-		case more && (s.counted || s.last < 0 || s.limit > 0 || s.first+s.last >= len(words)):
+		case more && (s.Counted || s.Last < 0 || s.Limit > 0 || s.First+s.Last >= len(words)):
 			return nil, false
-		case s.counted && (s.first >= len(words) || words[s.first] == nil):
+		case s.Counted && (s.First >= len(words) || words[s.First] == nil):
 			return nil, false
 		}
 	}
-	for walk := cmd.walkKeys(args); walk.next(); {
-		at = append(at, walk.arg)
+	for walk := cmd.WalkKeys(args); walk.Next(); {
+		at = append(at, walk.Arg)
 	}
 	return at, true
 }

@@ -48,12 +48,12 @@ func (s *scripting) initialLimit() int64 {
 }
 
 // Kept implements script.Host. Neither the script's pending journal records nor the buffers of clients are its own memory.
-func (r *runner) Kept() int64 { return r.c.tx.Grouped() + r.e.store.Foreign() }
+func (r *runner) Kept() int64 { return r.c.Tx.Grouped() + r.e.store.Foreign() }
 
 // committed reports that stopping the script would leave a change half done: its own, its transaction's, or one that is
 // being replayed.
 func (r *runner) committed() bool {
-	return r.written.Load() || r.c.multi != nil && r.c.multi.running || r.c.tx.Replays()
+	return r.written.Load() || r.c.multi != nil && r.c.multi.running || r.c.Tx.Replays()
 }
 
 // Extend implements script.Budget.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/redis/acl"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 	"github.com/cachesrv/cachesrv/engine/redis/script"
 )
@@ -54,14 +55,14 @@ type runner struct {
 func (r *runner) begin(c *client, name string) {
 	r.c, r.name = c, name
 	r.agent.begin(c, c)
-	r.agent.v3 = false
+	r.agent.V3 = false
 	r.agent.script, r.agent.scripted = r, true
 	r.mute, r.records, r.oom, r.counted = false, 0, false, ""
 	if r.written.Load() {
 		r.written.Store(false)
 	}
 	r.call.Limits.Memory = r.initialLimit()
-	r.call.V3, r.call.Began = c.v3, c.run.start
+	r.call.V3, r.call.Began = c.V3, c.run.start
 	if c.run.start == 0 { // nobody times what an applier runs
 		r.call.Began = r.e.clock()
 	}
@@ -89,12 +90,12 @@ func (r *runner) Late() {
 	r.began = time.Now()
 	r.mu.Lock()
 	r.words = nil
-	for _, a := range r.c.args[:min(len(r.c.args), 32)] {
+	for _, a := range r.c.Args[:min(len(r.c.Args), 32)] {
 		r.words = append(r.words, bytes.Clone(a[:min(len(a), 1024)]))
 	}
 	r.mu.Unlock()
 	if r.locked {
-		r.c.tx.HoldLong()
+		r.c.Tx.HoldLong()
 	}
 	r.scripting.slow(r)
 }
@@ -106,12 +107,12 @@ func (r *runner) Clock() time.Duration { return r.e.clock() }
 func (r *runner) Call(args [][]byte) (reply []byte, now time.Duration) {
 	a := r.agent
 	a.worker.Out = a.worker.Out[:0]
-	a.args, a.cmd = args, r.find(args)
-	err := r.admit(a.cmd)
+	a.Args, a.Cmd = args, r.find(args)
+	err := r.admit(a.Cmd)
 	if err == nil {
-		now, err = r.perform(a.cmd)
-	} else if a.cmd != nil {
-		a.st.row(a.cmd.id).rejected.Add(1)
+		now, err = r.perform(a.Cmd)
+	} else if a.Cmd != nil {
+		a.st.row(a.Cmd.ID).rejected.Add(1)
 	}
 	if err != nil {
 		r.counted = err.Error()
@@ -123,13 +124,13 @@ func (r *runner) Call(args [][]byte) (reply []byte, now time.Duration) {
 }
 
 // find finds the row, nil for an unknown command.
-func (r *runner) find(args [][]byte) *command {
+func (r *runner) find(args [][]byte) *command.Row {
 	cmd := r.e.table.find(args[0])
-	if cmd != nil && len(cmd.subs) > 0 && len(args) > 1 {
-		sub := cmd.sub(args[1])
+	if cmd != nil && len(cmd.Subs) > 0 && len(args) > 1 {
+		sub := cmd.Sub(args[1])
 		if sub != nil {
 			cmd = sub
-		} else if cmd.flags&ownSubs == 0 {
+		} else if cmd.Flags&command.OwnSubs == 0 {
 			cmd = nil
 		}
 	}
@@ -137,26 +138,26 @@ func (r *runner) find(args [][]byte) *command {
 }
 
 // admit applies what scripts are refused. What a pause of writes holds back is refused to read-only scripts, since it does not hold those back.
-func (r *runner) admit(cmd *command) error {
+func (r *runner) admit(cmd *command.Row) error {
 	a := r.agent
 	switch {
 	case cmd == nil:
 		return errScriptUnknown
-	case !cmd.arityOK(len(a.args)):
+	case !cmd.ArityOK(len(a.Args)):
 		return errScriptArity
-	case cmd.flags&noscript != 0:
+	case cmd.Flags&command.NoScript != 0:
 		return errNotInScript
 	}
 	if err := a.permit(cmd); err != nil {
 		return err
 	}
-	if r.readOnly && cmd.flags&(write|mayReplicate) != 0 {
+	if r.readOnly && cmd.Flags&(command.Write|command.MayReplicate) != 0 {
 		return errWriteInRO
 	}
-	if cmd.flags&stale == 0 && r.e.alert.Load()&alertReplica != 0 && r.e.follower.outdated() {
+	if cmd.Flags&command.Stale == 0 && r.e.alert.Load()&alertReplica != 0 && r.e.follower.outdated() {
 		return errScriptStale
 	}
-	if cmd.flags&write != 0 && !r.written.Load() {
+	if cmd.Flags&command.Write != 0 && !r.written.Load() {
 		switch alert := r.e.alert.Load(); {
 		case alert&alertReplica != 0 && r.e.follower.readOnly.Bool():
 			return errReadOnly
@@ -168,11 +169,11 @@ func (r *runner) admit(cmd *command) error {
 			return errFewReplicas
 		case r.e.group.idle(alert):
 			return r.e.group.notPrimary()
-		case cmd.flags&denyoom != 0 && r.oom && !r.allowOOM:
-			return errOOM
+		case cmd.Flags&command.DenyOOM != 0 && r.oom && !r.allowOOM:
+			return command.ErrOOM
 		}
 	}
-	if cmd.flags&write != 0 && a.tx.Alone() {
+	if cmd.Flags&command.Write != 0 && a.Tx.Alone() {
 		if err := a.makeRoom(cmd); err != nil && !r.allowOOM && !r.written.Load() {
 			return err
 		}
@@ -181,31 +182,31 @@ func (r *runner) admit(cmd *command) error {
 }
 
 // findKeys hashes the keys of a command, unless it is the first one that the script has declared.
-func (r *runner) findKeys(cmd *command) {
-	a, declared := r.agent, r.c.keys
-	if cmd.single == 0 || len(declared) == 0 || string(declared[0].Name) != string(a.args[cmd.single]) {
+func (r *runner) findKeys(cmd *command.Row) {
+	a, declared := r.agent, r.c.Keys
+	if cmd.Single == 0 || len(declared) == 0 || string(declared[0].Name) != string(a.Args[cmd.Single]) {
 		a.findKeys(cmd)
 		return
 	}
-	k := core.Key{Name: a.args[cmd.single], Hash: declared[0].Hash}
-	a.tx.Used(a.db, k, cmd.flags&write != 0)
-	a.keys = append(a.worker.Keys[:0], k)
-	a.worker.Keys = a.keys[:0]
+	k := core.Key{Name: a.Args[cmd.Single], Hash: declared[0].Hash}
+	a.Tx.Used(a.DB, k, cmd.Flags&command.Write != 0)
+	a.Keys = append(a.worker.Keys[:0], k)
+	a.worker.Keys = a.Keys[:0]
 }
 
 // perform runs a command that is admitted, and tells the time behind it.
-func (r *runner) perform(cmd *command) (now time.Duration, err error) {
+func (r *runner) perform(cmd *command.Row) (now time.Duration, err error) {
 	a := r.agent
 	r.findKeys(cmd)
 	if r.locked {
-		r.reach(a.keys)
+		r.reach(a.Keys)
 	}
-	if r.e.cluster.on && len(a.keys) > 0 {
+	if r.e.cluster.on && len(a.Keys) > 0 {
 		if err := r.served(cmd); err != nil {
 			return 0, err
 		}
 	}
-	if cmd.flags&write != 0 && !r.written.Load() {
+	if cmd.Flags&command.Write != 0 && !r.written.Load() {
 		r.written.Store(true)
 	}
 	began := a.e.clock()
@@ -215,10 +216,10 @@ func (r *runner) perform(cmd *command) (now time.Duration, err error) {
 		a.show(cmd, "lua", false)
 	}
 	if err != nil {
-		a.st.row(cmd.id).failed.Add(1)
+		a.st.row(cmd.ID).failed.Add(1)
 	}
 	now = a.e.clock()
-	a.account(cmd, cmd.event(), now-began, 1, true)
+	a.account(cmd, latencyEventOf(cmd), now-began, 1, true)
 	return now, err
 }
 
@@ -226,7 +227,7 @@ func (r *runner) perform(cmd *command) (now time.Duration, err error) {
 // passed for one that is not, the script goes on all the same, with whatever is missing locked as well. Where that cannot be had without waiting, others
 // get in between two of its commands, once.
 func (r *runner) reach(keys []core.Key) {
-	tx := r.c.tx
+	tx := r.c.Tx
 	if !slices.ContainsFunc(keys, func(k core.Key) bool { return !tx.Holds(k) }) || tx.Also(keys) {
 		return
 	}
@@ -239,7 +240,7 @@ func (r *runner) reach(keys []core.Key) {
 }
 
 // Proto chooses the protocol of replies.
-func (r *runner) Proto(v3 bool) { r.agent.v3 = v3 }
+func (r *runner) Proto(v3 bool) { r.agent.V3 = v3 }
 
 // Log writes to the server's log.
 func (r *runner) Log(level int, text string) {
@@ -264,8 +265,8 @@ func (r *runner) Log(level int, text string) {
 // Allowed asks for the rights of the script's user.
 func (r *runner) Allowed(args [][]byte) (allowed, known bool) {
 	cmd := r.e.table.find(args[0])
-	if cmd != nil && len(cmd.subs) > 0 && len(args) > 1 {
-		if sub := cmd.sub(args[1]); sub != nil {
+	if cmd != nil && len(cmd.Subs) > 0 && len(args) > 1 {
+		if sub := cmd.Sub(args[1]); sub != nil {
 			cmd = sub
 		}
 	}
@@ -273,7 +274,7 @@ func (r *runner) Allowed(args [][]byte) (allowed, known bool) {
 		return false, false
 	}
 	a := r.agent
-	a.args, a.cmd = args, cmd
+	a.Args, a.Cmd = args, cmd
 	u := a.public.user.Load().User()
 	if u.Free {
 		return true, true
@@ -291,7 +292,7 @@ func (r *runner) record(db int, words [][]byte) {
 		return
 	}
 	if m := r.c.multi; m != nil && m.running {
-		r.c.journal(words) // EXEC makes one transaction of everything
+		r.c.Journal(words) // EXEC makes one transaction of everything
 		return
 	}
 	switch r.records++; r.records {
@@ -302,18 +303,18 @@ func (r *runner) record(db int, words [][]byte) {
 		}
 		return
 	case 2:
-		r.c.tx.BeginGroup()
-		r.c.tx.Record(r.firstDB, wordMULTI)
-		r.c.tx.Record(r.firstDB, r.first)
+		r.c.Tx.BeginGroup()
+		r.c.Tx.Record(r.firstDB, wordMULTI)
+		r.c.Tx.Record(r.firstDB, r.first)
 		r.first = nil
 	}
-	r.c.tx.Record(db, words)
+	r.c.Tx.Record(db, words)
 }
 
 // finish ends the journal's transaction and serves those who waited for what the script has changed. Inside EXEC that comes at EXEC's end.
 func (r *runner) finish() {
 	r.seal()
-	if c := r.c; c.tx.Ready() && (c.multi == nil || !c.multi.running) {
+	if c := r.c; c.Tx.Ready() && (c.multi == nil || !c.multi.running) {
 		c.serve()
 	}
 }
@@ -322,10 +323,10 @@ func (r *runner) finish() {
 func (r *runner) seal() {
 	switch {
 	case r.records == 1:
-		r.c.tx.Record(r.firstDB, r.first)
+		r.c.Tx.Record(r.firstDB, r.first)
 	case r.records > 1:
-		r.c.tx.Record(r.firstDB, wordEXEC)
-		r.c.tx.EndGroup()
+		r.c.Tx.Record(r.firstDB, wordEXEC)
+		r.c.Tx.EndGroup()
 	}
 	r.first, r.records = nil, 0
 }
@@ -335,7 +336,7 @@ func (r *runner) run(safe bool) error {
 	if !safe {
 		var missing error
 		err := r.c.alone(func() {
-			if missing = r.c.seekKeys(r.c.keys); missing == nil {
+			if missing = r.c.seekKeys(r.c.Keys); missing == nil {
 				r.invoke()
 				r.finish()
 			}
@@ -348,7 +349,7 @@ func (r *runner) run(safe bool) error {
 	if !r.lock() {
 		return errHeld
 	}
-	if err := r.c.seekKeys(r.c.keys); err != nil {
+	if err := r.c.seekKeys(r.c.Keys); err != nil {
 		r.unlock()
 		return err
 	}
@@ -359,7 +360,7 @@ func (r *runner) run(safe bool) error {
 
 // invoke appends the reply to the client's output.
 func (r *runner) invoke() {
-	c, w := r.c, r.c.w
+	c, w := r.c, r.c.W
 	if c.e.alert.Load()&alertMonitor != 0 {
 		c.showBefore()
 	}
@@ -370,7 +371,7 @@ func (r *runner) invoke() {
 		w.Out = r.state.Run(r.text, &r.call, w.Out)
 	}
 	if reply := w.Out[mark:]; len(reply) > 0 && reply[0] == '-' {
-		c.st.row(c.cmd.id).failed.Add(1)
+		c.st.row(c.Cmd.ID).failed.Add(1)
 		if text := string(reply[1 : len(reply)-2]); r.counted == "" || !strings.HasPrefix(text, r.counted) {
 			c.e.countError(text)
 		}
@@ -381,10 +382,10 @@ func (r *runner) invoke() {
 func (r *runner) lock() bool {
 	c := r.c
 	r.locked = false
-	if c.tx.Alone() {
+	if c.Tx.Alone() {
 		return true
 	}
-	if len(c.keys) > 0 && (!c.tx.TryLock(c.keys) || !r.readOnly && c.tx.StepBack(c.db, c.keys)) {
+	if len(c.Keys) > 0 && (!c.Tx.TryLock(c.Keys) || !r.readOnly && c.Tx.StepBack(c.DB, c.Keys)) {
 		return false
 	}
 	r.locked = true
@@ -395,7 +396,7 @@ func (r *runner) lock() bool {
 func (r *runner) unlock() {
 	r.finish()
 	if r.locked {
-		r.c.tx.Unlock()
+		r.c.Tx.Unlock()
 	}
 	r.locked = false
 }

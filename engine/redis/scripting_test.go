@@ -167,7 +167,7 @@ func TestScriptKillBeforeBusy(t *testing.T) {
 func (r *rig) untilBegun(n int64) {
 	r.t.Helper()
 	eventually(r.t, "the script runs", func() bool {
-		return len(r.running()) > 0 || r.e.totals(r.e.table.find([]byte("eval")).id).calls >= n
+		return len(r.running()) > 0 || r.e.totals(r.e.table.find([]byte("eval")).ID).calls >= n
 	})
 }
 

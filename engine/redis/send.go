@@ -96,7 +96,7 @@ func (e *Engine) writeFor(of replicaWish, to io.Writer) error {
 		return e.writeSnapshot(context.Background(), to, rdbAux{dialect: e.dialectOf(of, 0)}, nil)
 	}
 	w := rdb.FileWriter{}
-	w.Compress = e.compress.Bool()
+	w.Compress = e.shared.Compress.Bool()
 	w.Header(int(e.settings.Int("rdb-version")))
 	w.Aux("redis-ver", Version)
 	w.Aux("redis-bits", strconv.Itoa(strconv.IntSize))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // slotUses counts while cluster-slot-stats-enabled is on. Else a batch of requests costs one look at on.
@@ -55,13 +56,13 @@ func (s *slotUses) reset() {
 }
 
 // requestCounted is request, for one of so many bytes, and counts what it took.
-func (c *client) requestCounted(t *slotTable, size int) *command {
+func (c *client) requestCounted(t *slotTable, size int) *command.Row {
 	slot := noSlot
-	if c.multi != nil && c.e.table.find(c.args[0]) == c.e.table.exec {
+	if c.multi != nil && c.e.table.find(c.Args[0]) == c.e.table.exec {
 		slot = c.multi.firstSlot()
 		size += len("*1\r\n$5\r\nMULTI\r\n")
 	}
-	mark := len(c.w.Out)
+	mark := len(c.W.Out)
 	c.counts, c.spread, c.ranIn = true, 0, noSlot
 	cmd := c.request()
 	c.counts = false
@@ -70,7 +71,7 @@ func (c *client) requestCounted(t *slotTable, size int) *command {
 		return cmd
 	}
 	if slot == noSlot {
-		slot = c.cmd.firstSlot(c.args)
+		slot = firstSlot(c.Cmd, c.Args)
 	}
 	if slot == noSlot {
 		slot = c.ranIn
@@ -81,7 +82,7 @@ func (c *client) requestCounted(t *slotTable, size int) *command {
 	u := &t[slot]
 	u.in.Add(int64(size))
 	if !queued {
-		u.out.Add(int64(max(len(c.w.Out)-mark+c.spread, 0)))
+		u.out.Add(int64(max(len(c.W.Out)-mark+c.spread, 0)))
 		c.run.use = u
 	}
 	return cmd
@@ -93,36 +94,36 @@ func (b *blocked) countSlot(took time.Duration, reply int) {
 	if t == nil {
 		return
 	}
-	if slot := b.cmd.firstSlot(b.args); slot != noSlot {
+	if slot := firstSlot(b.cmd, b.Args); slot != noSlot {
 		u := &t[slot]
 		u.nanos.Add(int64(took))
-		u.in.Add(int64(wireBytes(b.args...)))
+		u.in.Add(int64(wireBytes(b.Args...)))
 		u.out.Add(int64(reply))
 	}
 }
 
 // countSlot counts what a primary has sent. request is 0 for one of a transaction's.
-func (a *Applier) countSlot(cmd *command, request int) {
+func (a *Applier) countSlot(cmd *command.Row, request int) {
 	t := a.c.e.slotUses.on.Load()
 	if t == nil {
 		return
 	}
 	if request == 0 {
-		request = wireBytes(a.c.args...)
+		request = wireBytes(a.c.Args...)
 	}
-	if slot := cmd.firstSlot(a.c.args); slot != noSlot {
+	if slot := firstSlot(cmd, a.c.Args); slot != noSlot {
 		a.c.run.use = &t[slot]
 		a.c.run.use.in.Add(int64(request))
 	}
 }
 
 // firstSlot is the slot of a request's first key, or of what has the place of one; noSlot without.
-func (cmd *command) firstSlot(args [][]byte) int {
-	if walk := cmd.walkKeys(args); walk.next() {
-		return core.Slot(args[walk.arg])
+func firstSlot(cmd *command.Row, args [][]byte) int {
+	if walk := cmd.WalkKeys(args); walk.Next() {
+		return core.Slot(args[walk.Arg])
 	}
-	if len(cmd.keys) > 0 && !cmd.hasKeys() {
-		return core.Slot(args[cmd.keys[0].first])
+	if len(cmd.Keys) > 0 && !cmd.HasKeys() {
+		return core.Slot(args[cmd.Keys[0].First])
 	}
 	return noSlot
 }
@@ -131,7 +132,7 @@ func (cmd *command) firstSlot(args [][]byte) int {
 func (t *transaction) firstSlot() int {
 	rest := t.words
 	for _, q := range t.requests {
-		if slot := q.cmd.firstSlot(rest[:q.words]); slot != noSlot {
+		if slot := firstSlot(q.cmd, rest[:q.words]); slot != noSlot {
 			return slot
 		}
 		rest = rest[q.words:]

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/generic"
 )
 
 const (
@@ -189,14 +191,14 @@ func (m *slotMoves) arrived(j *slotJob) {
 // remove removes the keys of doomed slots one by one: a replica, or a server that reads the append-only file, may be one that knows no command for a whole slot.
 func (m *slotMoves) remove() {
 	to := m.e.NewApplier(0)
-	to.c.unheard = true
+	to.c.Unheard = true
 	row, _ := m.e.table.recorded([][]byte{wordUNLINK, nil})
 	unlink := *row
-	unlink.run = func(c *client) error {
+	unlink.Run = func(c *command.Context) error {
 		if !m.isDoomed() {
 			return nil
 		}
-		return cmdDEL(c)
+		return generic.Delete(c)
 	}
 	pace := m.e.store.Pace()
 	for m.next() {
@@ -247,14 +249,14 @@ func (m *slotMoves) next() bool {
 }
 
 // removeSome removes some keys that the database has in the slot, and tells where to go on.
-func (m *slotMoves) removeSome(to *Applier, unlink *command, cursor uint64) (uint64, error) {
+func (m *slotMoves) removeSome(to *Applier, unlink *command.Row, cursor uint64) (uint64, error) {
 	c := to.c
-	c.tx.Enter()
+	c.Tx.Enter()
 	to.inside = 1
 	defer to.Rest()
-	c.args = append(c.args[:0], wordUNLINK)
-	cursor = c.tx.ScanSlot(c.db, m.at, cursor, dropBatch, func(it core.Item) { c.args = append(c.args, bytes.Clone(it.Name())) })
-	if len(c.args) == 1 {
+	c.Args = append(c.Args[:0], wordUNLINK)
+	cursor = c.Tx.ScanSlot(c.DB, m.at, cursor, dropBatch, func(it core.Item) { c.Args = append(c.Args, bytes.Clone(it.Name())) })
+	if len(c.Args) == 1 {
 		return cursor, nil
 	}
 	return cursor, to.command(unlink, 0)

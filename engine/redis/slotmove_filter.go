@@ -64,7 +64,7 @@ func (f *slotFilter) command(out, raw []byte, words [][]byte) ([]byte, error) {
 	switch {
 	case cmd == nil: // a question to replicas, or what only they know
 		return out, nil
-	case cmd.name == "select":
+	case cmd.Name == "select":
 		db, err := strconv.Atoi(string(words[1]))
 		f.db = db + 1
 		return out, err
@@ -77,10 +77,10 @@ func (f *slotFilter) command(out, raw []byte, words [][]byte) ([]byte, error) {
 		}
 		f.told = f.before
 		return out, nil
-	case cmd.name == "flushall" || cmd.name == "flushdb":
+	case cmd.Name == "flushall" || cmd.Name == "flushdb":
 		return out, errFlushed
 	}
-	if slot := cmd.changesSlot(words); slot == noSlot || !f.slots.Has(slot) {
+	if slot := changesSlot(cmd, words); slot == noSlot || !f.slots.Has(slot) {
 		return out, nil
 	}
 	if f.inside {

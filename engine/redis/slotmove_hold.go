@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // slotHold is one of the things that a pause is made of.
@@ -40,7 +41,7 @@ func (e *Engine) awaitAll() {
 }
 
 // holds tells whether a request waits: its keys say so, and of what changes data without naming keys nobody knows.
-func (h *slotHold) holds(c *client, cmd *command, args [][]byte) bool {
+func (h *slotHold) holds(c *client, cmd *command.Row, args [][]byte) bool {
 	if cmd == c.e.table.exec && c.multi != nil {
 		rest := c.multi.words
 		for _, q := range c.multi.requests {
@@ -55,10 +56,10 @@ func (h *slotHold) holds(c *client, cmd *command, args [][]byte) bool {
 		return false
 	}
 	named := false
-	for walk := cmd.walkKeys(args); walk.next(); named = true {
-		if h.slots.Has(core.Slot(args[walk.arg])) {
+	for walk := cmd.WalkKeys(args); walk.Next(); named = true {
+		if h.slots.Has(core.Slot(args[walk.Arg])) {
 			return true
 		}
 	}
-	return !named && !h.reads && cmd.flags&pubsub == 0
+	return !named && !h.reads && cmd.Flags&command.PubSub == 0
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // Passing knows the commands that servers record, for whoever passes a stream on to a cluster.
@@ -20,21 +21,21 @@ func (p Passing) Slot(words [][]byte) (int, error) {
 	switch {
 	case err != nil:
 		return -1, fmt.Errorf("unknown command %q: %w", words[0], err)
-	case cmd.name == "flushall" || cmd.name == "flushdb" || cmd.name == "swapdb":
-		return -1, fmt.Errorf("all data was flushed or replaced (%s): restart the migration", cmd.name)
+	case cmd.Name == "flushall" || cmd.Name == "flushdb" || cmd.Name == "swapdb":
+		return -1, fmt.Errorf("all data was flushed or replaced (%s): restart the migration", cmd.Name)
 	}
-	return cmd.changesSlot(words), nil
+	return changesSlot(cmd, words), nil
 }
 
 // changesSlot is the slot that a recorded command is about, noSlot without one.
-func (cmd *command) changesSlot(words [][]byte) int {
-	if cmd.full == "cluster|flushslot" {
+func changesSlot(cmd *command.Row, words [][]byte) int {
+	if cmd.Full == "cluster|flushslot" {
 		if slot, err := slotNumber(words[2]); err == nil {
 			return slot
 		}
 	}
-	if walk := cmd.walkKeys(words); walk.next() {
-		return core.Slot(words[walk.arg])
+	if walk := cmd.WalkKeys(words); walk.Next() {
+		return core.Slot(words[walk.Arg])
 	}
 	return noSlot
 }

@@ -35,7 +35,7 @@ func (s *moveStop) halt(state string, stopping <-chan struct{}) {
 }
 
 func debugSLOTMOVESTOP(c *client) error {
-	c.e.moves.stop.set(string(c.args[2]))
-	c.ok()
+	c.e.moves.stop.set(string(c.Args[2]))
+	c.OK()
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/psync"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // receive is the life of the target's job.
@@ -78,7 +79,7 @@ func (f *slotFetch) fetch() error {
 	}
 	f.j.enter(moveReceives, "")
 	f.to, f.room, f.in.buf = e.NewApplier(0), e.store.NewTx(), make([]byte, 0, readAtOnce)
-	f.to.Seen, f.to.c.unheard = f.seen, true
+	f.to.Seen, f.to.c.Unheard = f.seen, true
 	for {
 		n, err := f.conn.Read(f.in.room())
 		if n > 0 {
@@ -154,7 +155,7 @@ func (f *slotFetch) apply(n int) error {
 
 // seen takes the source's question, whether everything before it is done.
 func (f *slotFetch) seen(words [][]byte) {
-	if len(words) > 2 && equalFold(words[1], "getack") {
+	if len(words) > 2 && command.EqualFold(words[1], "getack") {
 		f.question, f.last = string(words[2]), len(words) > 3
 	}
 }

@@ -194,14 +194,14 @@ func (p *pair) tagged(line, tag string) string {
 		words = append(words, []byte(w))
 	}
 	cmd := p.sides[0].e.table.find(words[0])
-	if cmd.name == "select" {
+	if cmd.Name == "select" {
 		return line
 	}
-	if !cmd.hasKeys() {
+	if !cmd.HasKeys() {
 		return ""
 	}
-	for walk := cmd.walkKeys(words); walk.next(); {
-		words[walk.arg] = []byte("{" + tag + "}" + string(words[walk.arg]))
+	for walk := cmd.WalkKeys(words); walk.Next(); {
+		words[walk.Arg] = []byte("{" + tag + "}" + string(words[walk.Arg]))
 	}
 	out := make([]string, len(words))
 	for i, w := range words {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/engine/delivery"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
@@ -43,10 +44,10 @@ type slowEntry struct {
 
 // add keeps what is shown of a command, or of n equal ones of a pipeline that were timed together: of those only the name
 // is known any more, unless intact says that the client's args are still the command's.
-func (s *slowlog) add(c *client, cmd *command, took time.Duration, n int, intact bool) {
+func (s *slowlog) add(c *client, cmd *command.Row, took time.Duration, n int, intact bool) {
 	var args []string
 	if !intact {
-		args = []string{cmd.name, fmt.Sprintf("... (%d in one pipeline)", n)}
+		args = []string{cmd.Name, fmt.Sprintf("... (%d in one pipeline)", n)}
 	}
 	s.keep(c, took.Microseconds(), args)
 }
@@ -118,11 +119,11 @@ func (s *slowlog) latest() (e slowEntry) {
 
 // shownArgs copies the current request without its secrets and without what is too long.
 func (c *client) shownArgs() []string {
-	args := make([]string, 0, min(len(c.args), slowArgs))
-	for i, a := range c.args {
+	args := make([]string, 0, min(len(c.Args), slowArgs))
+	for i, a := range c.Args {
 		switch {
-		case i == slowArgs-1 && len(c.args) > slowArgs:
-			return append(args, fmt.Sprintf("... (%d more arguments)", len(c.args)-slowArgs+1))
+		case i == slowArgs-1 && len(c.Args) > slowArgs:
+			return append(args, fmt.Sprintf("... (%d more arguments)", len(c.Args)-slowArgs+1))
 		case c.secret(i):
 			args = append(args, "(redacted)")
 		case len(a) > slowBytes:
@@ -148,29 +149,29 @@ func (s *slowlog) trim() {
 	s.cut(int(min(s.max.Int(), 1<<20)))
 }
 
-func slowlogCommands() []*command {
+func slowlogCommands() []*command.Row {
 	const all = "request_policy:all_nodes"
-	return []*command{{name: "slowlog", arity: -2, group: "server", since: "2.2.12", cost: "Depends on the subcommand.", sum: "Commands for the log of slow commands.", subs: []*command{
-		{name: "get", arity: -2, flags: admin | loading | stale | free, tips: []string{all, "nondeterministic_output"}, run: cmdSLOWLOGGET,
-			since: "2.2.12", syntax: "[count:int]", cost: "O(N), N being the number of entries returned", past: []change{{"4.0.0", "Address and name of the client."}},
-			sum: "Shows the latest slow commands."},
-		{name: "len", arity: 2, flags: admin | loading | stale | free, tips: []string{all, "response_policy:agg_sum", "nondeterministic_output"}, run: cmdSLOWLOGLEN,
-			since: "2.2.12", cost: "O(1)", sum: "Returns the number of entries in the slow log."},
-		{name: "reset", arity: 2, flags: admin | loading | stale | free, tips: []string{all, "response_policy:all_succeeded"}, run: cmdSLOWLOGRESET,
-			since: "2.2.12", cost: "O(N), N being the number of entries", sum: "Clears the slow log."},
-		{name: "help", arity: 2, flags: loading | stale | free, run: cmdSLOWLOGHELP, since: "6.2.0", cost: "O(1)", sum: "Lists the subcommands."},
+	return []*command.Row{{Name: "slowlog", Arity: -2, Group: "server", Since: "2.2.12", Cost: "Depends on the subcommand.", Sum: "Commands for the log of slow commands.", Subs: []*command.Row{
+		{Name: "get", Arity: -2, Flags: command.Admin | command.Loading | command.Stale | command.Free, Tips: []string{all, "nondeterministic_output"}, Run: server(cmdSLOWLOGGET),
+			Since: "2.2.12", Syntax: "[count:int]", Cost: "O(N), N being the number of entries returned", Past: []command.Change{{"4.0.0", "Address and name of the client."}},
+			Sum: "Shows the latest slow commands."},
+		{Name: "len", Arity: 2, Flags: command.Admin | command.Loading | command.Stale | command.Free, Tips: []string{all, "response_policy:agg_sum", "nondeterministic_output"}, Run: server(cmdSLOWLOGLEN),
+			Since: "2.2.12", Cost: "O(1)", Sum: "Returns the number of entries in the slow log."},
+		{Name: "reset", Arity: 2, Flags: command.Admin | command.Loading | command.Stale | command.Free, Tips: []string{all, "response_policy:all_succeeded"}, Run: server(cmdSLOWLOGRESET),
+			Since: "2.2.12", Cost: "O(N), N being the number of entries", Sum: "Clears the slow log."},
+		{Name: "help", Arity: 2, Flags: command.Loading | command.Stale | command.Free, Run: server(cmdSLOWLOGHELP), Since: "6.2.0", Cost: "O(1)", Sum: "Lists the subcommands."},
 	}}}
 }
 
 // SLOWLOG GET [count]
 func cmdSLOWLOGGET(c *client) error {
-	if len(c.args) > 3 {
+	if len(c.Args) > 3 {
 		return errSubSyntax(c)
 	}
 	count := int64(10)
-	if len(c.args) == 3 {
+	if len(c.Args) == 3 {
 		var err error
-		if count, err = entryCount(c.args[2]); err != nil {
+		if count, err = entryCount(c.Args[2]); err != nil {
 			return err
 		}
 	}
@@ -182,7 +183,7 @@ func cmdSLOWLOGGET(c *client) error {
 func entryCount(word []byte) (int64, error) {
 	n, ok := resp.ParseInt(word)
 	if !ok || n < -1 {
-		return 0, replyError("ERR count should be greater than or equal to -1")
+		return 0, command.ReplyError("ERR count should be greater than or equal to -1")
 	}
 	return n, nil
 }
@@ -194,19 +195,19 @@ func (s *slowlog) reply(c *client, count int64) {
 	if count < 0 || count > int64(len(s.entries)) {
 		count = int64(len(s.entries))
 	}
-	c.array(int(count))
+	c.Array(int(count))
 	for i := len(s.entries) - 1; i >= len(s.entries)-int(count); i-- {
 		e := &s.entries[i]
-		c.array(6)
-		c.integer(e.id)
-		c.integer(e.at.Unix())
-		c.integer(e.took)
-		c.array(len(e.args))
+		c.Array(6)
+		c.Integer(e.id)
+		c.Integer(e.at.Unix())
+		c.Integer(e.took)
+		c.Array(len(e.args))
 		for _, a := range e.args {
-			c.bulkString(a)
+			c.BulkString(a)
 		}
-		c.bulkString(e.addr)
-		c.bulkString(e.name)
+		c.BulkString(e.addr)
+		c.BulkString(e.name)
 	}
 }
 
@@ -219,20 +220,20 @@ func (s *slowlog) reset() {
 
 // SLOWLOG LEN
 func cmdSLOWLOGLEN(c *client) error {
-	c.integer(int64(c.e.slow.length()))
+	c.Integer(int64(c.e.slow.length()))
 	return nil
 }
 
 // SLOWLOG RESET
 func cmdSLOWLOGRESET(c *client) error {
 	c.e.slow.reset()
-	c.ok()
+	c.OK()
 	return nil
 }
 
 // SLOWLOG HELP
 func cmdSLOWLOGHELP(c *client) error {
-	c.help(
+	c.Help(
 		"GET [<count>]", "    Return the latest <count> entries (default: 10, -1 for all): ID, Unix time,",
 		"    microseconds, arguments, address and name of the client.",
 		"LEN", "    Number of entries.",

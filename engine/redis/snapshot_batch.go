@@ -4,6 +4,7 @@ package redis
 
 import (
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
@@ -37,7 +38,7 @@ func (b *keyBatch) takes(c *client, d *rdb.Decoder, rec *rdb.Record) bool {
 		b.add(c.e, rec)
 		return true
 	}
-	v, ok := c.packedValue(d)
+	v, ok := c.PackedValue(d)
 	if !ok || len(v.Bytes) > longestPack {
 		return false
 	}
@@ -68,7 +69,7 @@ func (l *loader) storeBatch(c *client, b *keyBatch) (n int, err error) {
 		for to < b.n && b.recs[to].DB == b.recs[from].DB {
 			to++
 		}
-		c.tx.LookAhead(b.recs[from].DB, b.want[from:to])
+		c.Tx.LookAhead(b.recs[from].DB, b.want[from:to])
 		from = to
 	}
 	for i := range b.n {
@@ -86,23 +87,23 @@ func (l *loader) putHeld(c *client, b *keyBatch, i int) error {
 		v.Bytes = b.plain(i)
 	}
 	v.ExpireAt = rec.ExpireAt
-	c.tx.Lock1(k)
-	defer c.tx.Unlock()
+	c.Tx.Lock1(k)
+	defer c.Tx.Unlock()
 	err := error(nil)
 	if l.Merge {
-		c.renewing(rec.DB, k)
-		err = c.tx.Put(rec.DB, k, v)
+		c.Renewing(rec.DB, k)
+		err = c.Tx.Put(rec.DB, k, v)
 	} else {
-		err = c.tx.Add(rec.DB, k, v)
+		err = c.Tx.Add(rec.DB, k, v)
 	}
 	switch {
 	case err == core.ErrExists:
 		return rdb.ErrTwice
 	case err != nil:
-		return storeError(err)
+		return command.StoreError(err)
 	}
 	if v.Type != core.String && b.timed[i] {
-		c.tx.PlanParts(rec.DB, k)
+		c.Tx.PlanParts(rec.DB, k)
 	}
 	c.setUse(rec, k)
 	return nil
@@ -125,8 +126,8 @@ func (b *keyBatch) plain(i int) []byte {
 func (c *client) setUse(rec *rdb.Record, k core.Key) {
 	switch {
 	case rec.Idle >= 0:
-		c.tx.SetIdle(rec.DB, k, rec.Idle)
+		c.Tx.SetIdle(rec.DB, k, rec.Idle)
 	case rec.Freq >= 0:
-		c.tx.SetFrequency(rec.DB, k, int(rec.Freq))
+		c.Tx.SetFrequency(rec.DB, k, int(rec.Freq))
 	}
 }

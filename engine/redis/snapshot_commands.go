@@ -100,7 +100,7 @@ func (w *recordWriter) restore(it core.Item, at []byte) error {
 	}
 	out := w.Out
 	w.onward, w.Full, w.Out, w.gone, w.sum = w.Full, w.measure, w.value[:0], 0, 0
-	w.c.writeValue(&w.Writer, it)
+	w.c.WriteValue(&w.Writer, it)
 	rest := w.Out
 	w.value, w.Out, w.Full = rest, out, w.onward
 	if w.gone == 0 {
@@ -125,7 +125,7 @@ func (w *recordWriter) restore(it core.Item, at []byte) error {
 func (w *recordWriter) again(it core.Item, n int) error {
 	before := len(w.Out)
 	w.gone, w.Full = 0, w.pass
-	w.c.writeValue(&w.Writer, it)
+	w.c.WriteValue(&w.Writer, it)
 	w.Full = w.onward
 	if w.gone+len(w.Out)-before != n {
 		return errMoved

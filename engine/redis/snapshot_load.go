@@ -13,6 +13,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/persistence"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
@@ -118,7 +119,7 @@ func (l *loader) aux(name, value string) error {
 		n, _ := strconv.ParseInt(value, 10, 64)
 		l.e.data.Progress.Took(n)
 	case "redis-ver":
-		l.e.log.Info("Loading RDB produced by version " + cstr([]byte(value), 64))
+		l.e.log.Info("Loading RDB produced by version " + command.CString([]byte(value), 64))
 	}
 	return nil
 }
@@ -166,7 +167,7 @@ func (l *loader) library(source string) error {
 func (l *loader) odd(key, what string) {
 	switch n := l.odds.Add(1); {
 	case n <= mostOdd:
-		l.e.log.Warn("The snapshot contains a known anomaly: "+what, "key", cstr([]byte(key), 200))
+		l.e.log.Warn("The snapshot contains a known anomaly: "+what, "key", command.CString([]byte(key), 200))
 	case n == mostOdd+1:
 		l.e.log.Warn("Further warnings of this kind are suppressed")
 	}
@@ -194,9 +195,9 @@ func (l *loader) work() {
 	var d rdb.Decoder
 	var b keyBatch
 	c := l.e.hand()
-	c.tx.Cause = core.CauseLoad
+	c.Tx.Cause = core.CauseLoad
 	if l.Expired {
-		c.tx.Replay(true)
+		c.Tx.Replay(true)
 	}
 	slow := newDelay(l.e.settings.Value("key-load-delay"))
 	for chunk := range l.chunks {
@@ -219,8 +220,8 @@ func (l *loader) work() {
 
 // store puts the keys of a chunk into the store.
 func (l *loader) store(c *client, d *rdb.Decoder, b *keyBatch, chunk *rdb.Chunk, slow *delay) error {
-	c.tx.Enter()
-	defer c.tx.Leave()
+	c.Tx.Enter()
+	defer c.Tx.Leave()
 	var rec rdb.Record
 	gone := 0
 	defer func() { l.gone.Add(int64(gone)) }()
@@ -237,7 +238,7 @@ func (l *loader) store(c *client, d *rdb.Decoder, b *keyBatch, chunk *rdb.Chunk,
 		slow.count()
 		rec.DB = l.place(rec.DB)
 		switch {
-		case rec.ExpireAt != 0 && c.tx.Due(rec.ExpireAt):
+		case rec.ExpireAt != 0 && c.Tx.Due(rec.ExpireAt):
 			gone++
 		case b.takes(c, d, &rec):
 		default:
@@ -267,13 +268,13 @@ func (l *loader) flush(c *client, b *keyBatch) error {
 // put stores the value that d holds.
 func (l *loader) put(c *client, d *rdb.Decoder, rec *rdb.Record) error {
 	k := l.e.store.Key(rec.Key)
-	c.db, c.keys, c.args[1] = rec.DB, append(c.keys[:0], k), rec.Key
-	c.tx.Lock1(k)
-	defer c.tx.Unlock()
-	if !l.Merge && c.tx.Find(c.db, k).Ok() {
+	c.DB, c.Keys, c.Args[1] = rec.DB, append(c.Keys[:0], k), rec.Key
+	c.Tx.Lock1(k)
+	defer c.Tx.Unlock()
+	if !l.Merge && c.Tx.Find(c.DB, k).Ok() {
 		return rdb.ErrTwice
 	}
-	if err := c.storeValue(d, rec.ExpireAt, 0); err != nil {
+	if err := c.StoreValue(d, rec.ExpireAt, 0); err != nil {
 		return err
 	}
 	c.setUse(rec, k)

@@ -14,6 +14,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/evict"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
@@ -63,15 +64,18 @@ func (w *recordWriter) Forget() {
 
 func (e *Engine) recordWriter() recordWriter {
 	w := recordWriter{e: e, c: e.hand(), use: keepsUse(e.store.PolicyKind())}
-	w.c.tx.SeeDue() // a client whose round began before the snapshot may still use what is due by now, and whoever reads the changes behind it has to have that
-	w.Compress, w.FullAt = e.compress.Bool(), spoolBuffer
+	w.c.Tx.SeeDue() // a client whose round began before the snapshot may still use what is due by now, and whoever reads the changes behind it has to have that
+	w.Compress, w.FullAt = e.shared.Compress.Bool(), spoolBuffer
 	return w
 }
 
 // hand is a client without a connection, with which the engine itself reads and builds values.
 func (e *Engine) hand() *client {
-	w := &engine.Worker{Tx: e.store.NewTx()}
-	return &client{e: e, w: w, tx: w.Tx, st: e.counters(0), args: make([][]byte, 2)}
+	c := &client{}
+	c.init(e, nil)
+	c.attach(&engine.Worker{Tx: e.store.NewTx()}, e.counters(0))
+	c.Args = make([][]byte, 2)
+	return c
 }
 
 // writeSnapshot writes all that is in the store, functions included, as of the moment at which began ran, with the store held: it must be quick.
@@ -176,7 +180,7 @@ func (w *recordWriter) beginFile(version int, aux rdbAux, used int64) {
 			w.Aux("repl-was", stretches(o.was))
 		}
 	}
-	w.Aux("aof-base", strconv.Itoa(flagOf(aux.aofBase)))
+	w.Aux("aof-base", strconv.Itoa(command.FlagOf(aux.aofBase)))
 	for _, lib := range w.e.scripts.functions.load().libs {
 		w.Library(lib.Source)
 	}
@@ -234,7 +238,7 @@ func (s *snapshotWriter) write(w *recordWriter, db int, it core.Item) error {
 
 // record writes one key, whose item does not change meanwhile.
 func (w *recordWriter) record(db int, it core.Item) error {
-	w.c.db = db
+	w.c.DB = db
 	if w.commands {
 		return w.command(db, it)
 	}
@@ -250,7 +254,7 @@ func (w *recordWriter) record(db int, it core.Item) error {
 		}
 	}
 	w.Name = it.Name()
-	w.c.writeValue(&w.Writer, it)
+	w.c.WriteValue(&w.Writer, it)
 	w.Name = nil
 	return nil
 }

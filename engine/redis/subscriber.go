@@ -136,7 +136,7 @@ func (c *client) unsubscribe(k kind, name []byte) {
 		if sub := s.maps[k][string(name)]; sub != nil {
 			s.drop(c, k, sub)
 		}
-		c.conn.Collect(c.w)
+		c.conn.Collect(c.W)
 		told = s.told(k)
 	}
 	c.confirm(leaveWords[k], name, told)
@@ -185,19 +185,19 @@ func (c *client) forsake() {
 
 // confirm tells that a subscription has begun or ended, and how many there are; a nil name is none.
 func (c *client) confirm(word string, name []byte, n int) {
-	out := c.w.Out
+	out := c.W.Out
 	mark := len(out)
 	out = resp.AppendArray(out, 3)
-	if c.v3 {
+	if c.V3 {
 		out[mark] = '>'
 	}
 	out = resp.AppendBulkString(out, word)
 	if name == nil {
-		out = resp.AppendNull(out, c.v3)
+		out = resp.AppendNull(out, c.V3)
 	} else {
 		out = resp.AppendBulk(out, name)
 	}
-	c.w.Out = resp.AppendInt(out, int64(n))
+	c.W.Out = resp.AppendInt(out, int64(n))
 }
 
 // everySubscription calls f for what the client is subscribed to, until f says false; then it is false. Any goroutine may call it.

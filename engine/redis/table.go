@@ -1,4 +1,4 @@
-// The command table: the families, and how a request's first word finds its row.
+// The command table: how a request's first word finds its row.
 
 package redis
 
@@ -8,83 +8,37 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/syntax"
 )
 
-// families lists every family of commands. A new one is one word here.
-func families() [][]*command {
-	return [][]*command{
-		connectionCommands(),
-		transactionCommands(),
-		evalCommands(),
-		scriptCommands(),
-		functionCommands(),
-		clientCommands(),
-		stringCommands(),
-		zsetCommands(),
-		zrangeCommands(),
-		zalgebraCommands(),
-		zpopCommands(),
-		geoCommands(),
-		geoSearchCommands(),
-		hashCommands(),
-		listCommands(),
-		streamCommands(),
-		blockCommands(),
-		waitCommands(),
-		bitmapCommands(),
-		hllCommands(),
-		keyCommands(),
-		expireCommands(),
-		setsCommands(),
-		sortCommands(),
-		objectCommands(),
-		memoryCommands(),
-		dumpCommands(),
-		migrateCommands(),
-		serverCommands(),
-		aclCommands(),
-		configCommands(),
-		commandCommands(),
-		debugCommands(),
-		slowlogCommands(),
-		commandlogCommands(),
-		pubsubCommands(),
-		monitorCommands(),
-		latencyCommands(),
-		cachesrvCommands(),
-		clusterCommands(),
-		replicationCommands(),
-		replicaofCommands(),
-		moduleCommands(),
-		persistCommands(),
-	}
-}
-
 // table finds rows by name: open addressing over a power of two, at most a quarter full.
 type table struct {
-	slots []*command
-	all   []*command          // in the order of families
-	rows  []*command          // all and their subcommands, by id
-	own   map[string]*command // by their original names; nil until rename-command has changed one
+	slots []*command.Row
+	all   []*command.Row          // in the order of families
+	rows  []*command.Row          // all and their subcommands, by id
+	own   map[string]*command.Row // by their original names; nil until rename-command has changed one
 
-	multi, exec *command
+	multi, exec *command.Row
+
+	families []command.Family
+	types    *command.Types
 }
 
 // newTable builds the table and panics on a row that contradicts itself: that is a mistake in the source.
-func newTable(families [][]*command) *table {
-	t := &table{}
+func newTable(families []command.Family) *table {
+	t := &table{families: families, types: command.NewTypes(families)}
 	for _, family := range families {
-		t.all = append(t.all, family...)
+		t.all = append(t.all, family.Commands...)
 	}
 	size := 64
 	for size < 4*len(t.all) {
 		size *= 2
 	}
-	t.slots = make([]*command, size)
+	t.slots = make([]*command.Row, size)
 	for _, cmd := range t.all {
-		if t.find([]byte(cmd.name)) != nil {
-			panic("redis: command " + cmd.name + " has two rows")
+		if t.find([]byte(cmd.Name)) != nil {
+			panic("redis: command " + cmd.Name + " has two rows")
 		}
 		t.adopt(cmd, nil)
 		t.place(cmd)
@@ -94,9 +48,9 @@ func newTable(families [][]*command) *table {
 }
 
 // place puts a row where find looks for what it is called.
-func (t *table) place(cmd *command) {
+func (t *table) place(cmd *command.Row) {
 	mask := uint32(len(t.slots) - 1)
-	i := nameHash([]byte(cmd.called)) & mask
+	i := nameHash([]byte(cmd.Called)) & mask
 	for t.slots[i] != nil {
 		i = (i + 1) & mask
 	}
@@ -114,12 +68,12 @@ func (t *table) rename(name, called string) error {
 	if called != "" && t.find([]byte(called)) != nil {
 		return errors.New("Target command name already exists")
 	}
-	cmd.called = called
+	cmd.Called = called
 	clear(t.slots)
-	t.own = map[string]*command{}
+	t.own = map[string]*command.Row{}
 	for _, row := range t.all {
-		t.own[row.name] = row
-		if row.called != "" {
+		t.own[row.Name] = row
+		if row.Called != "" {
 			t.place(row)
 		}
 	}
@@ -127,63 +81,63 @@ func (t *table) rename(name, called string) error {
 }
 
 // offered are the commands that can be called.
-func (t *table) offered() []*command {
-	return slices.DeleteFunc(slices.Clone(t.all), func(cmd *command) bool { return cmd.called == "" })
+func (t *table) offered() []*command.Row {
+	return slices.DeleteFunc(slices.Clone(t.all), func(cmd *command.Row) bool { return cmd.Called == "" })
 }
 
 // adopt checks a row and fills in what follows from it.
-func (t *table) adopt(cmd, parent *command) {
-	cmd.full, cmd.called, cmd.parent = cmd.name, cmd.name, parent
+func (t *table) adopt(cmd, parent *command.Row) {
+	cmd.Full, cmd.Called, cmd.Parent = cmd.Name, cmd.Name, parent
 	if parent != nil {
-		cmd.full = parent.name + "|" + cmd.name
-		if cmd.group == "" {
-			cmd.group = parent.group
+		cmd.Full = parent.Name + "|" + cmd.Name
+		if cmd.Group == "" {
+			cmd.Group = parent.Group
 		}
 	}
 	switch {
-	case cmd.name != strings.ToLower(cmd.name) || cmd.name == "":
-		panic("redis: command name not in lower case: " + cmd.full)
-	case cmd.arity == 0 || cmd.run == nil && len(cmd.subs) == 0:
-		panic("redis: command without arity or function: " + cmd.full)
-	case cmd.flags&(write|readonly) == write|readonly || cmd.flags&denyoom != 0 && cmd.flags&write == 0:
-		panic("redis: flags contradict each other: " + cmd.full)
-	case cmd.flags&free != 0 && (cmd.flags&(write|readonly) != 0 || cmd.hasKeys()):
-		panic("redis: command without data that has keys: " + cmd.full)
-	case cmd.since == "" || cmd.sum == "" || cmd.group == "":
-		panic("redis: command without documentation: " + cmd.full)
+	case cmd.Name != strings.ToLower(cmd.Name) || cmd.Name == "":
+		panic("redis: command name not in lower case: " + cmd.Full)
+	case cmd.Arity == 0 || cmd.Run == nil && len(cmd.Subs) == 0:
+		panic("redis: command without arity or function: " + cmd.Full)
+	case cmd.Flags&(command.Write|command.ReadOnly) == command.Write|command.ReadOnly || cmd.Flags&command.DenyOOM != 0 && cmd.Flags&command.Write == 0:
+		panic("redis: flags contradict each other: " + cmd.Full)
+	case cmd.Flags&command.Free != 0 && (cmd.Flags&(command.Write|command.ReadOnly) != 0 || cmd.HasKeys()):
+		panic("redis: command without data that has keys: " + cmd.Full)
+	case cmd.Since == "" || cmd.Sum == "" || cmd.Group == "":
+		panic("redis: command without documentation: " + cmd.Full)
 	}
-	cmd.id = len(t.rows)
+	cmd.ID = len(t.rows)
 	t.rows = append(t.rows, cmd)
-	if len(cmd.keys) == 1 && cmd.roams == nil && cmd.keys[0].last == 0 && !cmd.keys[0].movable() && cmd.hasKeys() {
-		cmd.single = cmd.keys[0].first
-		if need := max(cmd.arity, -cmd.arity); need <= cmd.single {
-			panic(fmt.Sprintf("redis: %s may come without its key", cmd.full))
+	if len(cmd.Keys) == 1 && cmd.Roams == nil && cmd.Keys[0].Last == 0 && !cmd.Keys[0].Movable() && cmd.HasKeys() {
+		cmd.Single = cmd.Keys[0].First
+		if need := max(cmd.Arity, -cmd.Arity); need <= cmd.Single {
+			panic(fmt.Sprintf("redis: %s may come without its key", cmd.Full))
 		}
 	}
-	cmd.argdoc = syntax.Parse(cmd.full, cmd.syntax)
+	cmd.ArgDoc = syntax.Parse(cmd.Full, cmd.Syntax)
 	seen := map[string]bool{}
-	for _, sub := range cmd.subs {
-		if seen[sub.name] {
-			panic("redis: subcommand " + sub.name + " of " + cmd.name + " has two rows")
+	for _, sub := range cmd.Subs {
+		if seen[sub.Name] {
+			panic("redis: subcommand " + sub.Name + " of " + cmd.Name + " has two rows")
 		}
-		seen[sub.name] = true
+		seen[sub.Name] = true
 		t.adopt(sub, cmd)
 	}
 }
 
 // find gives the row of a name in any case, nil if there is none.
-func (t *table) find(name []byte) *command {
+func (t *table) find(name []byte) *command.Row {
 	mask := uint32(len(t.slots) - 1)
 	for i := nameHash(name) & mask; ; i = (i + 1) & mask {
 		cmd := t.slots[i]
-		if cmd == nil || equalFold(name, cmd.called) {
+		if cmd == nil || command.EqualFold(name, cmd.Called) {
 			return cmd
 		}
 	}
 }
 
 // recorded finds the row of a command from the append-only file or a primary. These use the original name, whatever rename-command says. The error tells why it cannot be replayed.
-func (t *table) recorded(words [][]byte) (*command, error) {
+func (t *table) recorded(words [][]byte) (*command.Row, error) {
 	cmd := t.find(words[0])
 	if cmd == nil && t.own != nil {
 		cmd = t.own[strings.ToLower(string(words[0]))]
@@ -191,18 +145,18 @@ func (t *table) recorded(words [][]byte) (*command, error) {
 	if cmd == nil {
 		return nil, errUnknown(words)
 	}
-	if len(cmd.subs) > 0 && len(words) > 1 {
-		if sub := cmd.sub(words[1]); sub != nil {
+	if len(cmd.Subs) > 0 && len(words) > 1 {
+		if sub := cmd.Sub(words[1]); sub != nil {
 			cmd = sub
-		} else if cmd.flags&ownSubs == 0 {
+		} else if cmd.Flags&command.OwnSubs == 0 {
 			return nil, errUnknownSub(cmd, words[1])
 		}
 	}
 	switch {
-	case !cmd.arityOK(len(words)):
-		return nil, errArity(cmd)
-	case cmd.flags&(admin|system|write) == admin:
-		return nil, errorf("ERR '%s' is not valid in a log", cmd.full)
+	case !cmd.ArityOK(len(words)):
+		return nil, command.ErrArity(cmd)
+	case cmd.Flags&(command.Admin|command.System|command.Write) == command.Admin:
+		return nil, command.Errorf("ERR '%s' is not valid in a log", cmd.Full)
 	}
 	return cmd, nil
 }
@@ -215,22 +169,22 @@ func (t *table) known(words [][]byte) error {
 
 // byOwnName puts the original name into the words of a renamed command: replicas and the next start may have other names for it.
 func (c *client) byOwnName(words [][]byte) [][]byte {
-	row := c.cmd
-	if row != nil && row.parent != nil {
-		row = row.parent
+	row := c.Cmd
+	if row != nil && row.Parent != nil {
+		row = row.Parent
 	}
-	if row == nil || row.called == row.name || !equalFold(words[0], row.called) {
+	if row == nil || row.Called == row.Name || !command.EqualFold(words[0], row.Called) {
 		return words
 	}
-	return append([][]byte{[]byte(row.name)}, words[1:]...)
+	return append([][]byte{[]byte(row.Name)}, words[1:]...)
 }
 
 // findFull finds "get", "config|get"; nil if there is none.
-func (t *table) findFull(name []byte) *command {
+func (t *table) findFull(name []byte) *command.Row {
 	for i, c := range name {
 		if c == '|' {
 			if cmd := t.find(name[:i]); cmd != nil {
-				return cmd.sub(name[i+1:])
+				return cmd.Sub(name[i+1:])
 			}
 			return nil
 		}
@@ -248,21 +202,4 @@ func nameHash(name []byte) uint32 {
 		h = (h ^ uint32(c|0x20)) * 0x01000193
 	}
 	return h ^ h>>15
-}
-
-// equalFold compares with a lower-case word, ASCII letters of any case.
-func equalFold(b []byte, word string) bool {
-	if len(b) != len(word) {
-		return false
-	}
-	for i := 0; i < len(word); i++ {
-		c := b[i]
-		if c >= 'A' && c <= 'Z' {
-			c += 'a' - 'A'
-		}
-		if c != word[i] {
-			return false
-		}
-	}
-	return true
 }

@@ -5,19 +5,21 @@ package redis
 import (
 	"strings"
 	"testing"
+
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 func TestTableFind(t *testing.T) {
 	table := newTable(families())
 	for _, row := range table.all {
-		for _, name := range []string{row.name, strings.ToUpper(row.name), strings.ToUpper(row.name[:1]) + row.name[1:]} {
+		for _, name := range []string{row.Name, strings.ToUpper(row.Name), strings.ToUpper(row.Name[:1]) + row.Name[1:]} {
 			if table.find([]byte(name)) != row {
 				t.Errorf("%s not found", name)
 			}
 		}
-		for _, sub := range row.subs {
-			if table.findFull([]byte(sub.full)) != sub || row.sub([]byte(strings.ToUpper(sub.name))) != sub {
-				t.Errorf("%s not found", sub.full)
+		for _, sub := range row.Subs {
+			if table.findFull([]byte(sub.Full)) != sub || row.Sub([]byte(strings.ToUpper(sub.Name))) != sub {
+				t.Errorf("%s not found", sub.Full)
 			}
 		}
 	}
@@ -29,33 +31,33 @@ func TestTableFind(t *testing.T) {
 }
 
 func TestTableRefuses(t *testing.T) {
-	good := func() command {
-		return command{name: "x", arity: 2, flags: readonly, keys: oneKey(ro), group: "g", since: "1", sum: "s", syntax: "key:key0", run: cmdGET}
+	good := func() command.Row {
+		return command.Row{Name: "x", Arity: 2, Flags: command.ReadOnly, Keys: command.OneKey(command.RO), Group: "g", Since: "1", Sum: "s", Syntax: "key:key0", Run: server(cmdPING)}
 	}
-	for name, spoil := range map[string]func(*command){
-		"upper case":    func(c *command) { c.name = "X" },
-		"no arity":      func(c *command) { c.arity = 0 },
-		"no function":   func(c *command) { c.run = nil },
-		"two kinds":     func(c *command) { c.flags = readonly | write },
-		"oom on a read": func(c *command) { c.flags = readonly | denyoom },
-		"free with key": func(c *command) { c.flags = free },
-		"no summary":    func(c *command) { c.sum = "" },
-		"key missing":   func(c *command) { c.keys = keyAt(2, ro) },
-		"bad syntax":    func(c *command) { c.syntax = "[key" },
-		"same sub":      func(c *command) { s := good(); s.keys, s.syntax = nil, ""; u := s; c.subs = []*command{&s, &u} },
+	for name, spoil := range map[string]func(*command.Row){
+		"upper case":    func(c *command.Row) { c.Name = "X" },
+		"no arity":      func(c *command.Row) { c.Arity = 0 },
+		"no function":   func(c *command.Row) { c.Run = nil },
+		"two kinds":     func(c *command.Row) { c.Flags = command.ReadOnly | command.Write },
+		"oom on a read": func(c *command.Row) { c.Flags = command.ReadOnly | command.DenyOOM },
+		"free with key": func(c *command.Row) { c.Flags = command.Free },
+		"no summary":    func(c *command.Row) { c.Sum = "" },
+		"key missing":   func(c *command.Row) { c.Keys = command.KeyAt(2, command.RO) },
+		"bad syntax":    func(c *command.Row) { c.Syntax = "[key" },
+		"same sub":      func(c *command.Row) { s := good(); s.Keys, s.Syntax = nil, ""; u := s; c.Subs = []*command.Row{&s, &u} },
 	} {
 		row := good()
 		spoil(&row)
-		if !panics(func() { newTable([][]*command{{&row}}) }) {
+		if !panics(func() { newTable([]command.Family{{Commands: []*command.Row{&row}}}) }) {
 			t.Errorf("%s: taken", name)
 		}
 	}
 	a, b := good(), good()
-	if !panics(func() { newTable([][]*command{{&a}, {&b}}) }) {
+	if !panics(func() { newTable([]command.Family{{Commands: []*command.Row{&a}}, {Commands: []*command.Row{&b}}}) }) {
 		t.Error("two rows of one name: taken")
 	}
 	c := good()
-	if panics(func() { newTable([][]*command{{&c}}) }) {
+	if panics(func() { newTable([]command.Family{{Commands: []*command.Row{&c}}}) }) {
 		t.Error("a good row: refused")
 	}
 }

@@ -5,6 +5,7 @@ package redis
 import (
 	"time"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/latency"
 )
 
@@ -18,7 +19,7 @@ const (
 
 // run is what has been executed since the clock was read.
 type run struct {
-	cmd   *command
+	cmd   *command.Row
 	n     int
 	start time.Duration // on Engine.clock
 	use   *slotUse      // the slot whose time it is, nil: it is not counted by slot
@@ -27,20 +28,20 @@ type run struct {
 }
 
 // timed counts a command that has just been run: its request had so many bytes, and its reply. What is large costs more than a look at the clock.
-func (c *client) timed(cmd *command, request, reply int) {
+func (c *client) timed(cmd *command.Row, request, reply int) {
 	c.run.cmd = cmd
 	c.run.n++
 	slow := c.e.slow.after.Int()
-	if c.run.n == runMax || c.run.use != nil || cmd.flags&(fast|brief) == 0 || request|reply > runReply || slow >= 0 && slow < runExact || c.e.alert.Load()&(alertMonitor|alertSizes) != 0 {
+	if c.run.n == runMax || c.run.use != nil || cmd.Flags&(command.Fast|command.Brief) == 0 || request|reply > runReply || slow >= 0 && slow < runExact || c.e.alert.Load()&(alertMonitor|alertSizes) != 0 {
 		c.endRun(c.run.n == 1)
 		c.e.sizes.note(c, cmd, request, reply)
 	}
 	c.redacted = 0
 }
 
-// event is what the latency monitor calls a run of the command.
-func (cmd *command) event() string {
-	if cmd.flags&fast != 0 {
+// latencyEventOf is what the latency monitor calls a run of the command.
+func latencyEventOf(cmd *command.Row) string {
+	if cmd.Flags&command.Fast != 0 {
 		return latency.FastCommand
 	}
 	return latency.Command
@@ -55,16 +56,16 @@ func (c *client) endRun(intact bool) {
 		c.run.use.nanos.Add(int64(took))
 	}
 	if took > time.Millisecond {
-		c.tx.Tick() // what follows in the pipeline must not live in the past
+		c.Tx.Tick() // what follows in the pipeline must not live in the past
 	}
 	c.run = run{start: now}
-	c.account(cmd, cmd.event(), took, n, intact)
+	c.account(cmd, latencyEventOf(cmd), took, n, intact)
 }
 
 // account adds n runs of a command, which took so long together, to the statistics, the latency monitor's event and the slow log. The commands of transactions and
 // scripts, and those that blocked clients are served with, are accounted for one by one. intact says that args are still those of the only run.
-func (c *client) account(cmd *command, event string, took time.Duration, n int, intact bool) {
-	r := c.st.row(cmd.id)
+func (c *client) account(cmd *command.Row, event string, took time.Duration, n int, intact bool) {
+	r := c.st.row(cmd.ID)
 	r.calls.Add(int64(n))
 	r.nanos.Add(int64(took))
 	c.conn.Ran(n)
@@ -74,7 +75,7 @@ func (c *client) account(cmd *command, event string, took time.Duration, n int, 
 	if took >= time.Millisecond && cmd != c.e.table.exec {
 		c.e.latency.Note(event, took)
 	}
-	if slow := c.e.slow.after.Int(); slow >= 0 && took >= time.Duration(min(slow, 1<<40))*time.Microsecond && cmd.flags&quiet == 0 {
+	if slow := c.e.slow.after.Int(); slow >= 0 && took >= time.Duration(min(slow, 1<<40))*time.Microsecond && cmd.Flags&command.Quiet == 0 {
 		c.e.slow.add(c, cmd, took, n, intact)
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
@@ -215,7 +216,7 @@ func (t *tracker) write(out, waiting []byte, r *client) []byte {
 		switch {
 		case keys[0] == brokenMark:
 			out = resp.AppendInt(append(out, ">2\r\n$21\r\ntracking-redir-broken\r\n"...), int64(binary.LittleEndian.Uint64(keys[1:])))
-		case r.v3:
+		case r.V3:
 			out = append(append(out, ">2\r\n$10\r\ninvalidate\r\n"...), keys...)
 		case redirected && r.listens():
 			out = append(append(out, "*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n"...), keys...)
@@ -263,7 +264,7 @@ func (t *tracker) deliver() {
 	}
 	t.mu.Unlock()
 	if len(waiting) > 0 {
-		t.c.w.Out = t.write(t.c.w.Out, waiting, t.c)
+		t.c.W.Out = t.write(t.c.W.Out, waiting, t.c)
 	}
 }
 
@@ -276,19 +277,19 @@ func (c *client) remember() {
 		mode&trackOptOut != 0 && t.caching:
 		return
 	}
-	for _, k := range c.keys {
-		c.tx.Track(k, t.id)
+	for _, k := range c.Keys {
+		c.Tx.Track(k, t.id)
 	}
 }
 
 // attended is called behind each reply of a client that has a tracker. cmd is the command, nil if it was not run.
-func (c *client) attended(cmd *command) {
+func (c *client) attended(cmd *command.Row) {
 	t := c.track
-	if c.multi == nil && (cmd == nil || cmd.parent == nil || cmd.parent.name != "client") {
+	if c.multi == nil && (cmd == nil || cmd.Parent == nil || cmd.Parent.Name != "client") {
 		t.caching = false
 	}
 	if most := c.e.trackers.most.Int(); most > 0 && c.entered {
-		c.tx.TrimTracked(most)
+		c.Tx.TrimTracked(most)
 	}
 	t.deliver()
 	if t.mode.Load() == 0 {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // gone is the push that says which keys have changed; all of them if none is given.
@@ -100,7 +101,7 @@ func TestInvalidationOrder(t *testing.T) {
 func TestWhatIsTracked(t *testing.T) {
 	address := newRig(t, core.Options{}).listen()
 	w, other := dial3(t, address), dial(t, address)
-	wrong := "-" + errWrongType.Error() + "\r\n"
+	wrong := "-" + command.ErrWrongType.Error() + "\r\n"
 	w.all("+OK\r\n", "client tracking on")
 	for _, s := range []struct {
 		line, reply string
@@ -310,17 +311,17 @@ func TestAgentTracks(t *testing.T) {
 	f := r.client()
 	f.do("hello", "3")
 	f.want("+OK\r\n", "client", "tracking", "on")
-	f.w, f.tx, f.st = f.worker, f.worker.Tx, r.e.counters(0)
+	f.attach(f.worker, r.e.counters(0))
 	k := r.store.Key([]byte("k"))
-	f.tx.Enter()
-	f.tx.Lock1(k)
+	f.Tx.Enter()
+	f.Tx.Lock1(k)
 	a := f.borrow(f.client)
 	reply, ran := a.call(r.e.table.find([]byte("get")), [][]byte{[]byte("get"), []byte("k")})
 	if string(reply) != "_\r\n" || !ran {
 		t.Errorf("the agent gives %q", reply)
 	}
 	a.giveBack()
-	f.tx.Unlock()
-	f.tx.Leave()
+	f.Tx.Unlock()
+	f.Tx.Leave()
 	f.want("+OK\r\n"+gone("k"), "set", "k", "1")
 }

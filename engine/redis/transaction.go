@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // transaction is what MULTI began. It belongs to its client. The words of the requests are copies in chunks; a chunk never moves.
@@ -27,7 +28,7 @@ type transaction struct {
 }
 
 type queued struct {
-	cmd   *command
+	cmd   *command.Row
 	words int
 }
 
@@ -43,11 +44,11 @@ const (
 const manyRequests = 1 << 15
 
 // queue copies a request for EXEC. If an overdue script holds its keys it is refused, as outside of a transaction.
-func (c *client) queue(cmd *command) error {
+func (c *client) queue(cmd *command.Row) error {
 	t := c.multi
-	if c.seek.open() && c.tx.TryLock(c.keys) {
-		err := c.seekKeys(c.keys)
-		c.tx.Unlock()
+	if c.seek.open() && c.Tx.TryLock(c.Keys) {
+		err := c.seekKeys(c.Keys)
+		c.Tx.Unlock()
 		if err != nil {
 			return err
 		}
@@ -56,8 +57,8 @@ func (c *client) queue(cmd *command) error {
 		t.busy = true
 		return c.e.scripts.busyError()
 	}
-	t.words, t.requests = growQueue(t.words, len(c.args)), growQueue(t.requests, 1)
-	for _, a := range c.args {
+	t.words, t.requests = growQueue(t.words, len(c.Args)), growQueue(t.requests, 1)
+	for _, a := range c.Args {
 		if cap(t.chunk)-len(t.chunk) < len(a) {
 			t.chunk = make([]byte, 0, max(min(2*cap(t.chunk), mostChunk), firstChunk, len(a)))
 			t.hold(c, cap(t.chunk))
@@ -66,18 +67,18 @@ func (c *client) queue(cmd *command) error {
 		t.chunk = append(t.chunk, a...)
 		t.words = append(t.words, t.chunk[at:len(t.chunk):len(t.chunk)])
 	}
-	t.requests = append(t.requests, queued{cmd, len(c.args)})
-	t.hold(c, len(c.args)*wordBytes+queuedBytes)
-	if cmd.wide(c.args) || len(t.requests) > manyRequests && !c.e.cluster.on { // a slot migration needs the keys
+	t.requests = append(t.requests, queued{cmd, len(c.Args)})
+	t.hold(c, len(c.Args)*wordBytes+queuedBytes)
+	if needsWholeStore(cmd, c.Args) || len(t.requests) > manyRequests && !c.e.cluster.on { // a slot migration needs the keys
 		t.roams = true
 	}
-	if cmd.name == "select" {
-		if db, err := c.dbIndex(c.args[1], errNotInt); err == nil {
+	if cmd.Name == "select" {
+		if db, err := c.DbIndex(c.Args[1], command.ErrNotInt); err == nil {
 			t.db = db
 		}
 	}
 	c.public.queued.Add(1)
-	c.status("QUEUED")
+	c.Status("QUEUED")
 	return nil
 }
 
@@ -93,12 +94,12 @@ func growQueue[E any](list []E, n int) []E {
 }
 
 // keptWaiting tells whether the current request would have to wait: for its keys, or, if it needs more than these, for anything that is locked for long.
-func (c *client) keptWaiting(cmd *command) bool {
-	if cmd.wide(c.args) {
+func (c *client) keptWaiting(cmd *command.Row) bool {
+	if needsWholeStore(cmd, c.Args) {
 		return true
 	}
 	c.findKeys(cmd)
-	return slices.ContainsFunc(c.keys, c.e.store.HeldLong)
+	return slices.ContainsFunc(c.Keys, c.e.store.HeldLong)
 }
 
 // What a word and a request cost beside their bytes.
@@ -122,20 +123,20 @@ const (
 	releaseFrom = 16 << 20 // a transaction this large is worth a garbage collection at its end
 )
 
-// wide tells that a request may look at keys that it does not name, so that locking its keys is not enough.
-func (cmd *command) wide(args [][]byte) bool {
-	return !cmd.hasKeys() && cmd.flags&free == 0 || cmd.flags&ownLocks != 0 || cmd.roams != nil && cmd.roams(args)
+// needsWholeStore tells that a request may look at keys that it does not name, so that locking its keys is not enough.
+func needsWholeStore(cmd *command.Row, args [][]byte) bool {
+	return !cmd.HasKeys() && cmd.Flags&command.Free == 0 || cmd.Flags&command.OwnLocks != 0 || cmd.Roams != nil && cmd.Roams(args)
 }
 
 // refused remembers that a request will be missing, and gives EXEC's own refusal its form.
-func (c *client) refused(cmd *command, err error) error {
+func (c *client) refused(cmd *command.Row, err error) error {
 	if _, is := err.(redirection); is && cmd == c.e.table.exec { //nolint:errorlint // it is never wrapped
 		c.discard()
 		return err
 	}
 	if cmd == c.e.table.exec {
 		c.discard()
-		return errorf("EXECABORT Transaction discarded because of: %s", strings.TrimPrefix(err.Error(), "ERR "))
+		return command.Errorf("EXECABORT Transaction discarded because of: %s", strings.TrimPrefix(err.Error(), "ERR "))
 	}
 	if c.multi != nil {
 		c.multi.broken = true
@@ -189,11 +190,11 @@ func (t *transaction) execute(c *client) error {
 	case t.broken:
 		return errExecAbort
 	case c.watch != nil && c.watch.Broken():
-		c.nullArray()
+		c.NullArray()
 		return nil
 	}
 	if err := t.makeRoom(c); err != nil {
-		return c.refused(c.cmd, err)
+		return c.refused(c.Cmd, err)
 	}
 	return t.run(c)
 }
@@ -203,17 +204,17 @@ func (t *transaction) makeRoom(c *client) error {
 	if c.e.store.MaxMemory() <= 0 {
 		return nil
 	}
-	outer, need, denied := c.args, 0, false
+	outer, need, denied := c.Args, 0, false
 	rest := t.words
 	for _, q := range t.requests {
-		if c.args, rest = rest[:q.words], rest[q.words:]; q.cmd.flags&write != 0 {
+		if c.Args, rest = rest[:q.words], rest[q.words:]; q.cmd.Flags&command.Write != 0 {
 			need += c.estimate(q.cmd)
-			denied = denied || q.cmd.flags&denyoom != 0
+			denied = denied || q.cmd.Flags&command.DenyOOM != 0
 		}
 	}
-	c.args = outer
+	c.Args = outer
 	if need > 0 && !c.fit(int64(need)) && denied {
-		return errOOM
+		return command.ErrOOM
 	}
 	return nil
 }
@@ -229,37 +230,37 @@ func (t *transaction) run(c *client) error {
 	}
 	if c.seek.open() {
 		if err := c.seekKeys(t.keys); err != nil {
-			c.tx.Unlock()
+			c.Tx.Unlock()
 			return c.refused(c.e.table.exec, err)
 		}
 	}
 	t.runLocked(c)
-	c.tx.Unlock()
+	c.Tx.Unlock()
 	return nil
 }
 
 // lock locks all keys of the requests and the watched ones; errHeld: nothing is locked.
 func (t *transaction) lock(c *client) error {
 	t.keys = slices.Grow(t.keys[:0], len(t.requests)) // most requests have one key
-	t.addKeys(c, write)
+	t.addKeys(c, command.Write)
 	changed := len(t.keys)
 	t.addKeys(c, 0)
 	if c.watch != nil {
 		t.keys = c.watch.Append(t.keys)
 	}
-	if len(t.keys) > 0 && (!c.tx.TryLock(t.keys) || c.tx.StepBack(c.db, t.keys[:changed])) {
+	if len(t.keys) > 0 && (!c.Tx.TryLock(t.keys) || c.Tx.StepBack(c.DB, t.keys[:changed])) {
 		return errHeld
 	}
 	return nil
 }
 
 // addKeys adds the keys of the requests that write, or of those that do not, to keys.
-func (t *transaction) addKeys(c *client, writes flags) {
+func (t *transaction) addKeys(c *client, writes command.Flags) {
 	rest := t.words
 	for _, q := range t.requests {
-		if q.cmd.flags&write == writes {
-			for walk := q.cmd.walkKeys(rest[:q.words]); walk.next(); {
-				t.keys = append(t.keys, c.e.store.Key(rest[walk.arg]))
+		if q.cmd.Flags&command.Write == writes {
+			for walk := q.cmd.WalkKeys(rest[:q.words]); walk.Next(); {
+				t.keys = append(t.keys, c.e.store.Key(rest[walk.Arg]))
 			}
 		}
 		rest = rest[q.words:]
@@ -268,35 +269,35 @@ func (t *transaction) addKeys(c *client, writes flags) {
 
 // runLocked is run with everything locked.
 func (t *transaction) runLocked(c *client) {
-	if c.watch != nil && !c.tx.Kept(c.watch) {
-		c.nullArray()
+	if c.watch != nil && !c.Tx.Kept(c.watch) {
+		c.NullArray()
 		return
 	}
-	c.w.Out = slices.Grow(c.w.Out, 8*len(t.requests)) // a short reply each
-	c.array(len(t.requests))
-	outer, exec, began := c.args, c.cmd, c.run.start
+	c.W.Out = slices.Grow(c.W.Out, 8*len(t.requests)) // a short reply each
+	c.Array(len(t.requests))
+	outer, exec, began := c.Args, c.Cmd, c.run.start
 	c.run.start = c.e.clock() // waiting for the locks is EXEC's
-	c.denyBlocking, t.running = true, true
-	c.tx.BeginGroup()
+	c.DenyBlocking, t.running = true, true
+	c.Tx.BeginGroup()
 	rest := t.words
 	for _, q := range t.requests {
 		if c.run.n > 0 && c.run.cmd != q.cmd {
 			c.endRun(c.run.n == 1)
 		}
-		c.args, c.cmd = slices.Clip(rest[:q.words]), q.cmd
+		c.Args, c.Cmd = slices.Clip(rest[:q.words]), q.cmd
 		rest = rest[q.words:]
-		mark := len(c.w.Out)
+		mark := len(c.W.Out)
 		err := c.permit(q.cmd)
 		if err == nil {
 			c.findKeys(q.cmd)
 			if err = c.perform(q.cmd); err != nil {
-				c.w.Out = c.w.Out[:mark]
-				c.st.row(q.cmd.id).failed.Add(1)
+				c.W.Out = c.W.Out[:mark]
+				c.st.row(q.cmd.ID).failed.Add(1)
 			}
 			if c.e.alert.Load()&alertMonitor != 0 {
 				c.show(q.cmd, "", err != nil)
 			}
-			c.timed(q.cmd, 0, len(c.w.Out)-mark)
+			c.timed(q.cmd, 0, len(c.W.Out)-mark)
 		}
 		if err != nil {
 			c.fail(err)
@@ -306,14 +307,14 @@ func (t *transaction) runLocked(c *client) {
 		c.endRun(c.run.n == 1)
 	}
 	if t.recorded {
-		c.tx.Record(c.db, wordEXEC)
+		c.Tx.Record(c.DB, wordEXEC)
 	}
-	c.tx.EndGroup()
-	c.denyBlocking, t.running = false, false
-	if c.tx.Ready() {
+	c.Tx.EndGroup()
+	c.DenyBlocking, t.running = false, false
+	if c.Tx.Ready() {
 		c.serve()
 	}
-	c.args, c.cmd, c.dirty = outer, exec, 0
+	c.Args, c.Cmd, c.Dirty = outer, exec, 0
 	c.run.start = began // EXEC's own time is that of all
 }
 

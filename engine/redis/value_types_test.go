@@ -11,17 +11,18 @@ import (
 
 func TestTypesAreWhole(t *testing.T) {
 	names, stored := map[string]bool{}, map[rdb.Type]bool{}
-	for i := range types {
-		row := &types[i]
-		if row.name == "" || names[row.name] || row.stored == rdb.None || stored[row.stored] {
-			t.Errorf("type %d: %q, stored as %d, says nothing or what another says", i, row.name, row.stored)
+	types := newTable(families()).types
+	for i := range core.Types {
+		row := types.Of(core.Type(i))
+		if row.Name == "" || names[row.Name] || row.Stored == rdb.None || stored[row.Stored] {
+			t.Errorf("type %d: %q, stored as %d, says nothing or what another says", i, row.Name, row.Stored)
 		}
-		names[row.name], stored[row.stored] = true, true
-		if row.write == nil || row.mix == nil || core.Type(i) != core.String && (row.packed == nil || row.build == nil || row.encodings == [4]string{}) {
-			t.Errorf("%s: a part of the row is missing", row.name)
+		names[row.Name], stored[row.Stored] = true, true
+		if row.Save == nil || row.Digest == nil || core.Type(i) != core.String && (row.Load == nil || row.Encodings == [4]string{}) {
+			t.Errorf("%s: a part of the row is missing", row.Name)
 		}
-		if got := typeOf(row.stored); got != core.Type(i) {
-			t.Errorf("%s: read as type %d", row.name, got)
+		if got := row.ID; got != core.Type(i) {
+			t.Errorf("%s: read as type %d", row.Name, got)
 		}
 	}
 }

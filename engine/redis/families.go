@@ -1,0 +1,78 @@
+// The families of commands that the engine is made of.
+
+package redis
+
+import (
+	"slices"
+
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/bitmaps"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/generic"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/geos"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/hashes"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/hyperloglog"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/lists"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/sets"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/streams"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/strs"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/zsets"
+)
+
+// families lists every family. A new one is one line here.
+func families() []command.Family {
+	return []command.Family{
+		serverFamily(),
+		generic.Family(),
+		strs.Family(),
+		hashes.Family(),
+		lists.Family(),
+		sets.Family(),
+		zsets.Family(),
+		streams.Family(),
+		geos.Family(),
+		bitmaps.Family(),
+		hyperloglog.Family(),
+	}
+}
+
+// serverFamily has the commands of this package, which need more of the client and the engine than a Context shows.
+func serverFamily() command.Family {
+	return command.Family{Commands: slices.Concat(
+		connectionCommands(),
+		transactionCommands(),
+		evalCommands(),
+		scriptCommands(),
+		functionCommands(),
+		clientCommands(),
+		waitCommands(),
+		memoryCommands(),
+		migrateCommands(),
+		serverCommands(),
+		aclCommands(),
+		configCommands(),
+		commandCommands(),
+		debugCommands(),
+		slowlogCommands(),
+		commandlogCommands(),
+		pubsubCommands(),
+		monitorCommands(),
+		latencyCommands(),
+		cachesrvCommands(),
+		clusterCommands(),
+		replicationCommands(),
+		replicaofCommands(),
+		moduleCommands(),
+		persistCommands(),
+	)}
+}
+
+// server adapts the handler of a server command to a row.
+func server(run func(*client) error) func(*command.Context) error {
+	if run == nil {
+		return nil
+	}
+	return func(c *command.Context) error { return run(clientOf(c)) }
+}
+
+// clientOf returns the client that embeds c.
+func clientOf(c *command.Context) *client { return c.Host.(*client) }

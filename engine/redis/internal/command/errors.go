@@ -1,0 +1,88 @@
+// Error replies that several families share, as Redis words them.
+
+package command
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+
+	"github.com/cachesrv/cachesrv/core"
+)
+
+// ReplyError is an error reply without its leading dash. Its first word is the error code.
+type ReplyError string
+
+func (e ReplyError) Error() string { return string(e) }
+
+// The errors that need no arguments, made once so that failing costs no memory.
+var (
+	ErrSyntax        error = ReplyError("ERR syntax error")
+	ErrNotInt        error = ReplyError("ERR value is not an integer or out of range")
+	ErrNotFloat      error = ReplyError("ERR value is not a valid float")
+	errRange         error = ReplyError("ERR value is out of range, value must between -2147483648 and 2147483647")
+	ErrPositive      error = ReplyError("ERR value is out of range, must be positive")
+	ErrWrongType     error = ReplyError("WRONGTYPE Operation against a key holding the wrong kind of value")
+	ErrNoKey         error = ReplyError("ERR no such key")
+	ErrDBRange       error = ReplyError("ERR DB index is out of range")
+	ErrCursor        error = ReplyError("ERR invalid cursor")
+	ErrOverflow      error = ReplyError("ERR increment or decrement would overflow")
+	ErrNaNOrInf      error = ReplyError("ERR increment would produce NaN or Infinity")
+	ErrLimitNegative error = ReplyError("ERR LIMIT can't be negative")
+	ErrNumKeys       error = ReplyError("ERR numkeys should be greater than 0")
+	ErrCountPositive error = ReplyError("ERR count should be greater than 0")
+	ErrRange64       error = ReplyError("ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807")
+	ErrOutOfRange    error = ReplyError("ERR value is out of range")
+	ErrTooLong       error = ReplyError("ERR string exceeds maximum allowed size (proto-max-bulk-len)")
+	ErrReplyTooLong  error = ReplyError("ERR the reply would be too long; request fewer elements")
+	ErrOOM           error = ReplyError("OOM command not allowed when used memory > 'maxmemory'.")
+	ErrNoMemory      error = ReplyError("OOM out of memory")
+	errTimeoutFloat  error = ReplyError("ERR timeout is not a float or out of range")
+	ErrPayload       error = ReplyError("ERR DUMP payload version or checksum are wrong")
+	ErrBadData       error = ReplyError("ERR Bad data format")
+	errTimeout       error = ReplyError("ERR timeout is not an integer or out of range")
+	errTimeoutNeg    error = ReplyError("ERR timeout is negative")
+	errTimeoutRange  error = ReplyError("ERR timeout is out of range")
+)
+
+// Errorf makes an error reply from a format.
+func Errorf(format string, args ...any) error { return ReplyError(fmt.Sprintf(format, args...)) }
+
+// CString is a client's bytes as they appear inside an error: up to the first NUL, at most n of them.
+func CString(b []byte, n int) string {
+	if i := bytes.IndexByte(b, 0); i >= 0 {
+		b = b[:i]
+	}
+	if len(b) > n {
+		b = b[:n]
+	}
+	return string(b)
+}
+
+func ErrExpire(cmd *Row) error {
+	return Errorf("ERR invalid expire time in '%s' command", cmd.Full)
+}
+
+func ErrArity(cmd *Row) error {
+	return Errorf("ERR wrong number of arguments for '%s' command", cmd.Full)
+}
+
+// StoreError gives the reply for an error of the store.
+func StoreError(err error) error {
+	switch err {
+	case nil:
+		return nil
+	case core.ErrFull:
+		return ErrOOM
+	case core.ErrTooLarge:
+		return ErrTooLong
+	case core.ErrNoMemory:
+		return ErrNoMemory
+	}
+	return Errorf("ERR %v", err)
+}
+
+// ErrSubcommand is for a subcommand whose arguments make no sense.
+func ErrSubcommand(c *Context) error {
+	return Errorf("ERR unknown subcommand or wrong number of arguments for '%s'. Try %s HELP.", CString(c.Args[1], 128), strings.ToUpper(string(c.Args[0])))
+}

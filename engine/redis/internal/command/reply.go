@@ -1,0 +1,89 @@
+// Replies: one method per kind of reply, each appending to the output of the connection being fed.
+
+package command
+
+import (
+	"strings"
+
+	"github.com/cachesrv/cachesrv/core/pack"
+	"github.com/cachesrv/cachesrv/engine/redis/resp"
+)
+
+// usualMaxReply is how long a reply may become by the same few elements again and again, as often as a client likes to say, unless
+// Server.MaxReply is set to something else; LeastReply is what each takes at least.
+const (
+	usualMaxReply = 256 << 20
+	LeastReply    = 5 // "$-1\r\n"
+)
+
+func (c *Context) OK()                   { c.W.Out = append(c.W.Out, "+OK\r\n"...) }
+func (c *Context) Status(s string)       { c.W.Out = resp.AppendStatus(c.W.Out, s) }
+func (c *Context) Integer(n int64)       { c.W.Out = resp.AppendInt(c.W.Out, n) }
+func (c *Context) Bulk(b []byte)         { c.W.Out = resp.AppendBulk(c.W.Out, b) }
+func (c *Context) BulkString(s string)   { c.W.Out = resp.AppendBulkString(c.W.Out, s) }
+func (c *Context) BulkInt(n int64)       { c.W.Out = resp.AppendBulkInt(c.W.Out, n) }
+func (c *Context) Array(n int)           { c.W.Out = resp.AppendArray(c.W.Out, n) }
+func (c *Context) Set(n int)             { c.W.Out = resp.AppendSet(c.W.Out, c.V3, n) }
+func (c *Context) Mapping(n int)         { c.W.Out = resp.AppendMap(c.W.Out, c.V3, n) }
+func (c *Context) Null()                 { c.W.Out = resp.AppendNull(c.W.Out, c.V3) }
+func (c *Context) NullArray()            { c.W.Out = resp.AppendNullArray(c.W.Out, c.V3) }
+func (c *Context) Double(f float64)      { c.W.Out = resp.AppendDouble(c.W.Out, c.V3, f) }
+func (c *Context) Verbatim(text string)  { c.W.Out = resp.AppendVerbatim(c.W.Out, c.V3, "txt", text) }
+func (c *Context) ErrorReply(err string) { c.W.Out = resp.AppendError(c.W.Out, err) }
+
+// Elem replies an element of a packed sequence as a string.
+func (c *Context) Elem(e pack.Elem) { c.W.Out = AppendElem(c.W.Out, e) }
+
+func AppendElem(out []byte, e pack.Elem) []byte {
+	if e.Text != nil {
+		return resp.AppendBulk(out, e.Text)
+	}
+	return resp.AppendBulkInt(out, e.Num)
+}
+
+// Flag replies 1 or 0.
+func (c *Context) Flag(v bool) {
+	if v {
+		c.W.Out = append(c.W.Out, ":1\r\n"...)
+	} else {
+		c.W.Out = append(c.W.Out, ":0\r\n"...)
+	}
+}
+
+// ArrayAt puts the head of an array of n elements before what was replied since mark, where their number shows only in the end.
+func (c *Context) ArrayAt(mark, n int) {
+	end := len(c.W.Out)
+	c.Array(n)
+	var head [24]byte
+	k := copy(head[:], c.W.Out[end:])
+	copy(c.W.Out[mark+k:], c.W.Out[mark:end])
+	copy(c.W.Out[mark:], head[:k])
+}
+
+// Statuses replies an array of simple strings.
+func (c *Context) Statuses(list []string) {
+	c.Array(len(list))
+	for _, s := range list {
+		c.Status(s)
+	}
+}
+
+// Help replies the lines of a HELP subcommand behind the heading they all share.
+func (c *Context) Help(lines ...string) {
+	name := strings.ToUpper(c.Cmd.Parent.Name)
+	c.Array(len(lines) + 3)
+	c.Status(name + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:")
+	for _, l := range lines {
+		c.Status(l)
+	}
+	c.Status("HELP")
+	c.Status("    Prints this help.")
+}
+
+// KeepScratch gives grown scratch space back to the worker unless it has become large.
+func (c *Context) KeepScratch(b []byte) {
+	if cap(b) > 64<<10 {
+		b = nil
+	}
+	c.W.Scratch = b[:0]
+}
