@@ -51,7 +51,7 @@ func (x *call) finish() {
 	if x.outlived() {
 		x.s.c.Kill("the server's lease expired before it could reply")
 	} else if served {
-		x.e.group.waits.hold(x.s.c)
+		x.e.group.holdReplies(x.s.c)
 	}
 	x.tally.publish()
 	if x.entered {

@@ -105,7 +105,7 @@ func (e *Engine) Attach(s *engine.Server) {
 	before.OutHard = 1 << 10 // before the first valid command replies are all errors
 	s.SetLimits(engine.ForAll(all), before)
 	if e.group.on {
-		s.SetGate(&e.group.waits)
+		s.SetGate(&e.group)
 	}
 	e.insight.Start(e.log)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/changelog"
 	"github.com/cachesrv/cachesrv/engine/group"
 	"github.com/cachesrv/cachesrv/engine/group/member"
+	"github.com/cachesrv/cachesrv/engine/internal/barrier"
 )
 
 // membership is a member.Server. Lead and Follow are called by one goroutine.
@@ -25,7 +26,10 @@ type membership struct {
 
 	bounded atomic.Bool // see followLeaseFile
 
-	waits   durability
+	durability    *config.Value // replication-durability: 1 for sync
+	barrier       *barrier.Barrier
+	acksRequested atomic.Uint64 // the end of the change log at the last request for acknowledgements
+
 	own     atomic.Bool            // the items are this server's, if it has a lease
 	primary atomic.Pointer[string] // where clients are served, "" if nobody knows
 	changed chan struct{}          // closed when the last change of roles is done; nil: there was none. It belongs to who calls Lead and Follow
@@ -55,7 +59,7 @@ func (g *membership) init(e *Engine) error {
 	}
 	g.followLeaseFile(e.conf.Get("lease-file"))
 	e.conf.OnChange("lease-file", g.followLeaseFile)
-	return g.waits.init(g)
+	return g.initBarrier()
 }
 
 // join takes part in the group, which says what the server is.
@@ -79,7 +83,7 @@ func (g *membership) serves() bool { return g.own.Load() && g.Leased() }
 func (g *membership) Lease(until time.Time) {
 	g.Grant(until)
 	g.e.store.HoldExpiryFrom(g.Wall(until).UnixMilli()) // another primary may decide from then on what expires
-	g.waits.moved()
+	g.RecheckReplies()
 }
 
 // change does what a change of roles takes, behind the one before. The caller does not wait for it: a link may take a while to end.
@@ -112,7 +116,7 @@ func (g *membership) Lead() {
 			g.e.replicas.promote()
 		}
 		g.faults.clear()
-		g.waits.asked.Store(0) // a full sync may have lowered the offset
+		g.acksRequested.Store(0) // a full sync may have lowered the offset
 		g.freeze(changelog.Following|changelog.HandingOver, false)
 		g.e.replicas.open()
 		g.own.Store(true)
@@ -145,7 +149,7 @@ func (g *membership) demote() {
 // Place implements member.Server.
 func (g *membership) Place() member.Place {
 	h, offset := logPosition(g.e.replicas.log)
-	p := member.Place{Priority: 100, History: h.ID, Offset: offset, Sync: g.waits.on(), Waiting: g.Holds(g.waits.safe.Load()), Fault: g.faults.reason()}
+	p := member.Place{Priority: 100, History: h.ID, Offset: offset, Sync: g.Synchronous(), Waiting: g.barrier.Waiting(), Fault: g.faults.reason()}
 	if r := g.e.replica.Load(); p.Fault == "" && r.follows() {
 		p.Follows = r.up.Load()
 	}

@@ -35,7 +35,7 @@ func (g *membership) whilePaused(handOver func() error) error {
 	tx.Enter()
 	tx.Exclusive(func() {}) // waits for the requests that have not seen the pause
 	tx.Leave()
-	g.waits.Settle(g.e.replicas.log.End()) // the last chance to ask for the acknowledgements that replies wait for
+	g.Settle(g.e.replicas.log.End()) // the last chance to ask for the acknowledgements that replies wait for
 	g.freeze(changelog.HandingOver, true)
 	err := handOver()
 	if err != nil {

@@ -399,14 +399,14 @@ func TestRepliesWaitForTheShortLeaseAndEndWithTheRole(t *testing.T) {
 	conn := a.dial()
 	say(t, conn, "set k 0 0 1\r\nv\r\n")
 	await(t, "the item is stored", func() bool { return a.e.store.Len(0) == 1 })
-	if got := a.e.group.waits.Reach(1); got != engine.Shut {
+	if got := a.e.group.Reach(1); got != engine.Shut {
 		t.Errorf("without the short lease: %v", got)
 	}
 	a.e.group.own.Store(false)
-	if got := a.e.group.waits.Reach(1); got != engine.Never {
+	if got := a.e.group.Reach(1); got != engine.Never {
 		t.Errorf("after a demotion: %v", got)
 	}
-	a.e.group.waits.moved()
+	a.e.group.RecheckReplies()
 	if got, _ := io.ReadAll(conn); len(got) > 0 {
 		t.Errorf("the client got %q", got)
 	}

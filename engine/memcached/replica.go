@@ -476,7 +476,7 @@ func (r *replica) do(words [][]byte) error {
 // noRoom handles an item that cannot be stored, with its shard locked. In sync mode an acknowledgement promises that the
 // write survives a failover, so the replica stops. Otherwise a miss is better than an old value.
 func (r *replica) noRoom() error {
-	if r.e.group.waits.on() {
+	if r.e.group.Synchronous() {
 		return errNoRoom
 	}
 	r.x.tx.Delete(0, r.x.key)

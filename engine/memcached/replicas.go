@@ -64,7 +64,7 @@ func (r *replicas) acknowledge(conn *engine.Conn, name string, pos uint64) {
 		r.acks[conn] = acknowledged{name, pos}
 	}
 	r.mu.Unlock()
-	r.e.group.waits.count()
+	r.e.group.barrier.Update()
 }
 
 const (
@@ -147,7 +147,7 @@ func (r *replicas) connected() int {
 
 func (r *replicas) leave(conn *engine.Conn) {
 	defer r.wait.Done()
-	defer r.e.group.waits.count()
+	defer r.e.group.barrier.Update()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.acks, conn)

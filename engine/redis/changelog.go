@@ -124,7 +124,7 @@ func (g replyGate) Reach(pos uint64) engine.Reached {
 
 // Settle brings what a round has changed where its replies need it.
 func (g replyGate) Settle(pos uint64) {
-	g.group.ask(pos)
+	g.group.barrier.Settle(pos)
 	if g.file != nil {
 		g.file.Settle(pos)
 	}

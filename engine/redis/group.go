@@ -4,7 +4,6 @@ package redis
 
 import (
 	"math"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/group"
 	"github.com/cachesrv/cachesrv/engine/group/member"
+	"github.com/cachesrv/cachesrv/engine/internal/barrier"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
@@ -32,18 +32,17 @@ type membership struct {
 
 	operator atomic.Pointer[engine.Conn] // waits for the reply to SENTINEL LEAVE or TAKEOVER, and is not sent away
 
-	durability *config.Value            // replication-durability
-	needed     atomic.Pointer[[]string] // replicas that have to have a change before it is safe
-	safe       atomic.Uint64            // up to where they do
-	counting   sync.Mutex               // held while safe is computed, so that an older result never replaces a newer one
+	durability *config.Value // replication-durability
+	barrier    *barrier.Barrier
 }
 
 func (g *membership) init(e *Engine) error {
 	g.e, g.on, g.arbiter = e, e.settings.Get("group") != "" || e.cluster.on, e.settings.Bool("group-arbiter")
 	g.began, g.durability = member.Clock(e.started), e.settings.Value("replication-durability")
+	g.barrier = barrier.New(g)
 	if g.leases.Store(g.on); g.on {
 		g.wary.Store(math.MaxInt64) // until the group has said whom it follows
-		e.settings.OnChange("replication-durability", func(string) { g.count() })
+		e.settings.OnChange("replication-durability", func(string) { g.barrier.Update() })
 	}
 	e.settings.OnChange("availability-zone", func(zone string) {
 		if m := g.Present(); m != nil {
@@ -52,8 +51,8 @@ func (g *membership) init(e *Engine) error {
 	})
 	g.bounded(e.settings.Get("lease-file"))
 	e.settings.OnChange("lease-file", g.bounded)
-	e.settings.Vet([]string{"replication-durability"}, g.mayWait)
-	if _, err := g.mayWait(e.settings.Get); err != nil {
+	e.settings.Vet([]string{"replication-durability"}, g.vetDurability)
+	if _, err := g.vetDurability(e.settings.Get); err != nil {
 		return &config.Error{Where: e.settings.Source("replication-durability"), Setting: "replication-durability", Err: err}
 	}
 	return nil
@@ -125,7 +124,7 @@ func (c *client) looks(cmd *command.Row) bool {
 func (g *membership) Lease(until time.Time) {
 	g.Grant(until)
 	g.e.store.HoldExpiryFrom(g.Wall(until).UnixMilli()) // another primary may decide from then on what expires
-	g.release()
+	g.RecheckReplies()
 	g.e.cluster.entered(false)
 }
 
@@ -192,7 +191,7 @@ func (g *membership) Place() member.Place {
 		priority = 0 // never by itself; CLUSTER FAILOVER does not ask for it
 	}
 	return member.Place{Follows: state == stageConnected.String(), History: e.changelog.History().ID, Offset: e.changelog.End(), Priority: priority,
-		Sync: g.durability.Int() != 0, Waiting: g.Holds(g.safe.Load()), Fault: g.fault()}
+		Sync: g.durability.Int() != 0, Waiting: g.barrier.Waiting(), Fault: g.fault()}
 }
 
 // fault says why the server cannot do its part: as a replica, or as a primary whose disk makes it refuse writes.

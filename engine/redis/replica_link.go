@@ -253,7 +253,7 @@ func (l *replicaLink) acknowledged(written, synced uint64) {
 		l.e.log.Info("Synchronization with replica succeeded", "replica", l.name())
 		l.online()
 	}
-	l.e.group.count()
+	l.e.group.barrier.Update()
 	l.e.replicas.acknowledged()
 }
 
