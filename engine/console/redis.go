@@ -15,16 +15,17 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine/console/page"
+	"github.com/cachesrv/cachesrv/engine/internal/replies"
 )
 
 type redisServer struct {
 	conn net.Conn
 	stop func() bool
-	in   replies
+	in   *bufio.Reader
 }
 
 func newRedis(conn net.Conn, stop func() bool) *redisServer {
-	return &redisServer{conn: conn, stop: stop, in: replies{in: bufio.NewReader(conn)}}
+	return &redisServer{conn: conn, stop: stop, in: bufio.NewReader(conn)}
 }
 
 func (s *redisServer) close() {
@@ -38,7 +39,7 @@ func (s *redisServer) do(words ...string) (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
-	return list[0], list[0].err()
+	return list[0], errorOf(list[0])
 }
 
 // all runs several commands in one go.
@@ -58,9 +59,9 @@ func (s *redisServer) exchange(out []byte, n int) (list []reply, err error) {
 	if _, err := s.conn.Write(out); err != nil {
 		return nil, plain(err)
 	}
-	s.in.left = maxReply
+	in := newReplyReader(s.in)
 	for range n {
-		one, err := s.in.next()
+		one, err := in.Next()
 		if err != nil {
 			return list, plain(err)
 		}
@@ -72,6 +73,10 @@ func (s *redisServer) exchange(out []byte, n int) (list []reply, err error) {
 // plain says in words what happened to a connection.
 func plain(err error) error {
 	switch {
+	case errors.Is(err, replies.ErrTooLong):
+		return errTooLong
+	case errors.Is(err, replies.ErrProtocol):
+		return errors.New("cannot parse the server's reply")
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return fmt.Errorf("the server did not reply within %.0f s", answerTime.Seconds())
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, net.ErrClosed):
@@ -116,17 +121,17 @@ func (s *redisServer) find(q search) (found, error) {
 		if err != nil {
 			return f, err
 		}
-		if len(part.list) != 2 {
+		if len(part.List) != 2 {
 			return f, errors.New("cannot parse the server's reply")
 		}
 		f.looked += step
-		if len(part.list[1].list) < step/10 {
+		if len(part.List[1].List) < step/10 {
 			step = keysStep
 		}
-		for _, key := range part.list[1].list {
-			names = append(names, key.text)
+		for _, key := range part.List[1].List {
+			names = append(names, key.Text)
 		}
-		if f.next = part.list[0].text; f.next == "0" {
+		if f.next = part.List[0].Text; f.next == "0" {
 			f.next = ""
 			break
 		}
@@ -150,13 +155,13 @@ func (s *redisServer) find(q search) (found, error) {
 // keyRowOf reads what TYPE, PTTL and MEMORY USAGE have said. What the user may not ask stays empty.
 func keyRowOf(name string, about []reply) keyRow {
 	row := keyRow{Name: name}
-	if about[0].err() == nil {
-		row.Type = about[0].text
+	if errorOf(about[0]) == nil {
+		row.Type = about[0].Text
 	}
-	if n, err := strconv.ParseInt(about[1].text, 10, 64); err == nil && n >= 0 {
+	if n, err := strconv.ParseInt(about[1].Text, 10, 64); err == nil && n >= 0 {
 		row.Expires = page.Span(time.Duration(n) * time.Millisecond)
 	}
-	if n, err := strconv.ParseFloat(about[2].text, 64); err == nil && !about[2].null {
+	if n, err := strconv.ParseFloat(about[2].Text, 64); err == nil && !about[2].Null {
 		row.Size = page.Bytes(n)
 	}
 	return row
@@ -191,10 +196,10 @@ func (s *redisServer) read(db int, key string) (item, error) {
 	if err != nil {
 		return item{}, err
 	}
-	if err := about[0].err(); err != nil {
+	if err := errorOf(about[0]); err != nil {
 		return item{}, err
 	}
-	it := item{keyRow: keyRowOf(key, about), Exists: about[0].text != "none"}
+	it := item{keyRow: keyRowOf(key, about), Exists: about[0].Text != "none"}
 	how, known := contents[it.Type]
 	if !known {
 		return it, nil
@@ -203,36 +208,36 @@ func (s *redisServer) read(db int, key string) (item, error) {
 	if err != nil {
 		return it, err
 	}
-	if err := parts[1].err(); err != nil {
+	if err := errorOf(parts[1]); err != nil {
 		return it, err
 	}
-	size, _ := strconv.Atoi(parts[0].text)
+	size, _ := strconv.Atoi(parts[0].Text)
 	length := [2]string{"Elements", page.Count(float64(size))}
 	if it.Type == "string" {
 		length = [2]string{"Length", page.Count(float64(size)) + " bytes"}
 	}
-	it.Facts = [][2]string{{"Type", it.Type}, length, {"Memory", it.Size}, {"Expires in", it.Expires}, {"Encoding", about[3].text}}
+	it.Facts = [][2]string{{"Type", it.Type}, length, {"Memory", it.Size}, {"Expires in", it.Expires}, {"Encoding", about[3].Text}}
 	it.Parts.Columns = how.columns
-	list := parts[1].list
+	list := parts[1].List
 	if how.cursor && len(list) == 2 {
-		list = list[1].list
+		list = list[1].List
 	}
 	switch it.Type {
 	case "string":
-		it.Parts.add(quote(parts[1].text))
+		it.Parts.add(quote(parts[1].Text))
 		it.More = size > bytesShown
 		return it, nil
 	case "stream":
 		for _, entry := range list {
-			if len(entry.list) == 2 {
-				it.Parts.add(entry.list[0].text, fields(entry.list[1]))
+			if len(entry.List) == 2 {
+				it.Parts.add(entry.List[0].Text, fields(entry.List[1]))
 			}
 		}
 	default:
 		for cells := range slices.Chunk(list, len(how.columns)) {
 			var texts []string
 			for _, cell := range cells {
-				texts = append(texts, quote(short(cell.text)))
+				texts = append(texts, quote(short(cell.Text)))
 			}
 			it.Parts.add(texts...)
 		}
@@ -244,7 +249,7 @@ func (s *redisServer) read(db int, key string) (item, error) {
 // fields writes those of a stream's entry in one cell.
 func fields(v reply) string {
 	var parts []string
-	for _, pair := range v.pairs() {
+	for _, pair := range pairsOf(v) {
 		parts = append(parts, quote(short(pair[0]))+": "+quote(short(pair[1])))
 	}
 	return strings.Join(parts, "\n")
@@ -276,7 +281,7 @@ func (s *redisServer) clients() (table, error) {
 	if err != nil {
 		return t, err
 	}
-	for line := range strings.Lines(list.text) {
+	for line := range strings.Lines(list.Text) {
 		is := map[string]string{}
 		for _, word := range strings.Fields(line) {
 			name, value, _ := strings.Cut(word, "=")
@@ -314,17 +319,17 @@ func (s *redisServer) noted(log string) (table, error) {
 	if err != nil {
 		return t, err
 	}
-	for _, e := range list.list {
-		if len(e.list) < 6 {
+	for _, e := range list.List {
+		if len(e.List) < 6 {
 			continue
 		}
-		at, _ := strconv.ParseInt(e.list[1].text, 10, 64)
-		much, _ := strconv.ParseFloat(e.list[2].text, 64)
+		at, _ := strconv.ParseInt(e.List[1].Text, 10, 64)
+		much, _ := strconv.ParseFloat(e.List[2].Text, 64)
 		var words []string
-		for _, w := range e.list[3].list {
-			words = append(words, quote(short(w.text)))
+		for _, w := range e.List[3].List {
+			words = append(words, quote(short(w.Text)))
 		}
-		t.add(time.Unix(at, 0).Format("Jan 2 15:04:05"), write(much), strings.Join(words, " "), e.list[4].text, e.list[5].text)
+		t.add(time.Unix(at, 0).Format("Jan 2 15:04:05"), write(much), strings.Join(words, " "), e.List[4].Text, e.List[5].Text)
 	}
 	return t, nil
 }
@@ -336,15 +341,15 @@ func (s *redisServer) forget(log string) error {
 
 func (s *redisServer) top() (lines []string, err error) {
 	list, err := s.do("CACHESRV", "TOP")
-	for _, line := range list.list {
-		lines = append(lines, line.text)
+	for _, line := range list.List {
+		lines = append(lines, line.Text)
 	}
 	return lines, err
 }
 
 func (s *redisServer) settings() ([][2]string, error) {
 	list, err := s.do("CONFIG", "GET", "*")
-	return list.pairs(), err
+	return pairsOf(list), err
 }
 
 func (s *redisServer) set(name, value string) error {
@@ -364,9 +369,9 @@ func (s *redisServer) run(text string) string {
 	list, err := s.exchange(out, n)
 	var shown []string
 	for _, one := range list {
-		text := one.String()
-		if one.kind == '$' && strings.Contains(one.text, "\n") && isPrintable(one.text) { // a report
-			text = strings.TrimRight(one.text, "\r\n")
+		text := formatReply(one)
+		if one.Kind == '$' && strings.Contains(one.Text, "\n") && isPrintable(one.Text) { // a report
+			text = strings.TrimRight(one.Text, "\r\n")
 		}
 		shown = append(shown, text)
 	}

@@ -10,9 +10,9 @@ import (
 
 func readAll(t testing.TB, in string) (list []reply, err error) {
 	t.Helper()
-	r := replies{in: bufio.NewReaderSize(strings.NewReader(in), 16), left: maxReply}
+	r := newReplyReader(bufio.NewReaderSize(strings.NewReader(in), 16))
 	for {
-		v, err := r.next()
+		v, err := r.Next()
 		if err != nil {
 			return list, err
 		}
@@ -29,8 +29,8 @@ func TestReplies(t *testing.T) {
 		"|1\r\n+ttl\r\n:1\r\n+OK\r\n":         "OK",
 	} {
 		list, _ := readAll(t, in)
-		if len(list) != 1 || list[0].String() != want {
-			t.Errorf("%q: %q, want %q", in, list, want)
+		if len(list) != 1 || formatReply(list[0]) != want {
+			t.Errorf("%q: %v, want %q", in, list, want)
 		}
 	}
 	for _, in := range []string{"\r\n", "$x\r\n", "$5000000\r\n", "$9999999999\r\n", "*9999999999\r\n:1\r\n", strings.Repeat("*1\r\n", 100) + ":1\r\n"} {
@@ -65,7 +65,7 @@ func FuzzReplies(f *testing.F) {
 	f.Fuzz(func(t *testing.T, in string) {
 		list, _ := readAll(t, in)
 		for _, v := range list {
-			_, _ = v.String(), v.pairs()
+			_, _ = formatReply(v), pairsOf(v)
 		}
 	})
 }

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/cachesrv/cachesrv/engine/internal/replies"
 )
 
 // readAhead is how much is read at once. Transfer searches it for the end of the data.
@@ -79,27 +81,16 @@ func (c *Conn) Sent() int64 { return c.sent.Load() }
 
 var errLongLine = errors.New("unterminated reply from the primary: it does not use the replication protocol")
 
-// line reads one line. Empty ones, with which a primary shows that it is there, are left out.
+// line reads one line. It skips empty ones, which a primary sends as keepalives.
 func (c *Conn) line() (string, error) {
 	for {
-		var text []byte
-		for {
-			part, err := c.in.ReadSlice('\n')
-			if text = append(text, part...); len(text) > longestLine {
-				return "", errLongLine
-			}
-			if err == nil {
-				break
-			}
-			if !errors.Is(err, bufio.ErrBufferFull) {
-				return "", err
-			}
+		r := replies.Reader{In: c.in, Budget: longestLine}
+		text, err := r.Line()
+		if errors.Is(err, replies.ErrTooLong) {
+			return "", errLongLine
 		}
-		for len(text) > 0 && (text[len(text)-1] == '\n' || text[len(text)-1] == '\r') {
-			text = text[:len(text)-1]
-		}
-		if len(text) > 0 {
-			return string(text), nil
+		if err != nil || text != "" {
+			return text, err
 		}
 	}
 }

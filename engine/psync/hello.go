@@ -5,11 +5,11 @@ package psync
 import (
 	"errors"
 	"fmt"
-	"io"
 	"strconv"
 	"strings"
 
 	"github.com/cachesrv/cachesrv/engine/changelog"
+	"github.com/cachesrv/cachesrv/engine/internal/replies"
 )
 
 // Hello is a replica that comes to its primary.
@@ -229,16 +229,16 @@ func (c *Conn) info() (said map[string]string, err error) {
 	if err != nil || text[0] != '$' {
 		return nil, err // it may be forbidden
 	}
-	n, err := strconv.Atoi(text[1:])
-	if err != nil || n < 0 || n > longestInfo {
+	r := replies.Reader{In: c.in, Budget: longestInfo}
+	body, err := r.Finish(text)
+	if body.Null || errors.Is(err, replies.ErrProtocol) || errors.Is(err, replies.ErrTooLong) {
 		return nil, refusal("INFO", text)
 	}
-	body := make([]byte, n+2)
-	if _, err := io.ReadFull(c, body); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	said = map[string]string{}
-	for _, line := range strings.Split(string(body), "\r\n") {
+	for _, line := range strings.Split(body.Text, "\r\n") {
 		name, value, _ := strings.Cut(line, ":")
 		said[name] = value
 	}

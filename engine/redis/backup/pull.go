@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine/changelog"
+	"github.com/cachesrv/cachesrv/engine/internal/replies"
 	"github.com/cachesrv/cachesrv/engine/psync"
 )
 
@@ -88,32 +89,16 @@ func (l *link) ask(words ...string) (string, error) {
 	if err := l.send(words...); err != nil {
 		return "", err
 	}
-	line, err := l.line()
-	if err != nil {
-		return "", err
-	}
+	v, err := l.replies().Next()
 	switch {
-	case line == "":
-		return "", ErrStrange
-	case line[0] == '+':
-		return line[1:], nil
-	case line[0] == '-':
-		return "", fmt.Errorf("%w %s: %s", ErrRefused, words[0], line[1:])
-	case line[0] != '$':
+	case err != nil:
+		return "", readError(err)
+	case v.Kind == '-':
+		return "", fmt.Errorf("%w %s: %s", ErrRefused, words[0], v.Text)
+	case v.Null || v.Kind != '+' && v.Kind != '$':
 		return "", ErrStrange
 	}
-	n, err := strconv.Atoi(line[1:])
-	if err != nil || n < 0 || n > longestReply {
-		return "", ErrStrange
-	}
-	b, err := io.ReadAll(io.LimitReader(l.r, int64(n)+2))
-	if err != nil {
-		return "", err
-	}
-	if len(b) != n+2 {
-		return "", io.ErrUnexpectedEOF
-	}
-	return string(b[:n]), nil
+	return v.Text, nil
 }
 
 func (l *link) send(words ...string) error {
@@ -121,15 +106,22 @@ func (l *link) send(words ...string) error {
 	return err
 }
 
+func (l *link) replies() *replies.Reader { return &replies.Reader{In: l.r, Budget: longestReply} }
+
 func (l *link) line() (string, error) {
-	line, err := l.r.ReadSlice('\n')
-	if err == bufio.ErrBufferFull {
-		return "", ErrStrange
+	line, err := l.replies().Line()
+	return line, readError(err)
+}
+
+// readError translates an error of the reply reader.
+func readError(err error) error {
+	switch {
+	case errors.Is(err, replies.ErrProtocol), errors.Is(err, replies.ErrTooLong):
+		return ErrStrange
+	case errors.Is(err, io.EOF):
+		return io.ErrUnexpectedEOF
 	}
-	if err == io.EOF {
-		err = io.ErrUnexpectedEOF
-	}
-	return string(bytes.TrimRight(line, "\r\n")), err
+	return err
 }
 
 // greet logs in and says what is wanted. Servers that do not know a wish send the data in another form.

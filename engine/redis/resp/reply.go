@@ -1,13 +1,12 @@
-// ReadReply: replies as a client gets them.
+// ReadReply: RESP2 replies as plain Go values.
 
 package resp
 
 import (
 	"bufio"
-	"errors"
-	"io"
-	"strconv"
-	"strings"
+	"math"
+
+	"github.com/cachesrv/cachesrv/engine/internal/replies"
 )
 
 // Refusal is an error reply, as in "ERR syntax error".
@@ -15,83 +14,18 @@ type Refusal string
 
 func (r Refusal) Error() string { return string(r) }
 
-// ErrStrange says that the other end speaks another protocol.
-var ErrStrange = errors.New("invalid Redis protocol data")
+// ErrStrange means that the peer speaks another protocol.
+var ErrStrange = replies.ErrProtocol
 
-const (
-	deepestReply = 8
-	longestReply = 512 << 20
-)
+const maxReplyDepth = 8
 
-// array is one of which elements are still to come.
-type array struct {
-	list []any
-	left int64
-}
-
-// ReadReply reads one reply of version 2: a string, an int64, nil, a Refusal, or a []any of them. Memory grows with what has come, whatever length was announced.
+// ReadReply reads one RESP2 reply: a string, an int64, nil, a Refusal, or a []any of them. Memory grows with the bytes
+// received, whatever length the peer announces.
 func ReadReply(in *bufio.Reader) (any, error) {
-	var inside []array // the outermost first
-	for {
-		value, size, err := readElement(in)
-		if err != nil {
-			return nil, err
-		}
-		if size > 0 {
-			if len(inside) == deepestReply {
-				return nil, ErrStrange
-			}
-			inside = append(inside, array{left: size})
-			continue
-		}
-		for {
-			if len(inside) == 0 {
-				return value, nil
-			}
-			last := &inside[len(inside)-1]
-			last.list = append(last.list, value)
-			if last.left--; last.left > 0 {
-				break
-			}
-			value, inside = last.list, inside[:len(inside)-1]
-		}
-	}
-}
-
-// readElement reads what is no array, or an empty one. Of others it reads the size.
-func readElement(in *bufio.Reader) (value any, size int64, err error) {
-	line, err := in.ReadString('\n')
+	r := replies.Reader{In: in, Budget: math.MaxInt, MaxDepth: maxReplyDepth, RESP2: true}
+	v, err := r.Next()
 	if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
-	line = strings.TrimRight(line, "\r\n")
-	if line == "" {
-		return nil, 0, ErrStrange
-	}
-	kind, rest := line[0], line[1:]
-	switch kind {
-	case '+':
-		return rest, 0, nil
-	case '-':
-		return Refusal(rest), 0, nil
-	}
-	n, err := strconv.ParseInt(rest, 10, 64)
-	switch {
-	case err != nil || n > longestReply && kind != ':':
-		return nil, 0, ErrStrange
-	case kind == ':':
-		return n, 0, nil
-	case kind != '$' && kind != '*':
-		return nil, 0, ErrStrange
-	case n < 0:
-		return nil, 0, nil
-	case kind == '*':
-		return []any{}, n, nil
-	}
-	var b strings.Builder
-	if _, err := io.CopyN(&b, in, n); err != nil {
-		return nil, 0, err
-	}
-	_, err = in.Discard(2)
-	return b.String(), 0, err
+	return replies.Native[Refusal](v), nil
 }
