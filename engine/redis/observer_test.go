@@ -1,5 +1,7 @@
 // Store observers see every change that the Redis engine makes: a shadow copy must stay equal to the store.
 
+//go:build linux
+
 package redis
 
 import (
