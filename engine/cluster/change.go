@@ -1,4 +1,4 @@
-// Change: the entries of a cluster's log.
+// Change: an entry of the cluster's Raft log, and how it is applied.
 
 package cluster
 
@@ -14,34 +14,34 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group"
 )
 
-// What a Change does, beside what a group's do. ID is the node that it is about.
+// The actions that a cluster adds to those of a group. Change.ID is the node that they apply to.
 const (
-	Replicate    group.Action = "replicate"     // the node becomes a replica of Peer's shard; without Peer, a shard of its own without slots
-	AddSlots     group.Action = "add-slots"     // the node's shard serves Slots, which nobody does
-	DelSlots     group.Action = "del-slots"     // nobody serves Slots any more
-	SetSlot      group.Action = "set-slot"      // the node's shard serves Slots, whoever did before
-	Import       group.Action = "import"        // keys of Slots come to the node's shard from Peer's, one by one
-	Migrate      group.Action = "migrate"       // keys of Slots leave the node's shard for Peer's
-	Stable       group.Action = "stable"        // neither
-	Down         group.Action = "down"          // the node does not answer
-	Up           group.Action = "up"            // it does again
-	MoveCreate   group.Action = "move-create"   // a Move begins
-	MoveHandover group.Action = "move-handover" // the target of the move ID serves its slots from now on
-	MoveFail     group.Action = "move-fail"     // the source of the move ID keeps them
-	Together     group.Action = "together"      // all Steps or none
+	Replicate    group.Action = "replicate"     // make the node a replica in Peer's shard; without Peer, a new empty shard
+	AddSlots     group.Action = "add-slots"     // assign unassigned Slots to the node's shard
+	DelSlots     group.Action = "del-slots"     // unassign Slots
+	SetSlot      group.Action = "set-slot"      // assign Slots to the node's shard, from any owner
+	Import       group.Action = "import"        // mark Slots as importing from Peer's shard
+	Migrate      group.Action = "migrate"       // mark Slots as migrating to Peer's shard
+	Stable       group.Action = "stable"        // clear the importing and migrating marks
+	Down         group.Action = "down"          // the node is unreachable
+	Up           group.Action = "up"            // the node is reachable again
+	MoveCreate   group.Action = "move-create"   // start a slot migration
+	MoveHandover group.Action = "move-handover" // complete migration ID: the target owns its slots
+	MoveFail     group.Action = "move-fail"     // cancel migration ID: the source keeps its slots
+	Together     group.Action = "together"      // apply Steps atomically
 )
 
-// Change is one entry. Those that a group has as well go to the shard of the member that they are about.
+// Change is one log entry. Group actions are passed to the shard of the member that they apply to.
 type Change struct {
 	group.Change
 	Peer   string   `json:",omitempty"` // another node
 	Slots  Ranges   `json:",omitempty"`
-	Back   bool     `json:",omitempty"` // Join: also if the node was forgotten
+	Back   bool     `json:",omitempty"` // Join: even if the node was forgotten
 	Move   *Move    `json:",omitempty"` // MoveCreate
 	Reason string   `json:",omitempty"` // MoveFail
 	Steps  []Change `json:",omitempty"`
 	Needed bool     `json:",omitempty"` // Replicate: only if Peer's shard has no replica
-	Epoch  uint64   `json:",omitempty"` // Join: that of the cluster from which CLUSTER RESET SOFT has taken the node
+	Epoch  uint64   `json:",omitempty"` // Join: the epoch of the cluster that the node left with CLUSTER RESET SOFT
 	Empty  bool     `json:",omitempty"` // Stable: the shard has no keys of Slots
 }
 
@@ -51,20 +51,20 @@ var (
 	errOwnPeer   = errors.New("both nodes are in the same shard")
 	errBusySlot  = errors.New("the slot is being migrated: cancel the migration, or wait for it to finish")
 	errServes    = errors.New("the node serves slots: move them away first")
-	errNoLead    = errors.New("the shard has no primary yet: try again")
+	errNoPrimary = errors.New("the shard has no primary yet: try again")
 	errLiveOwner = errors.New("the node is running and serves slots: move them away first")
 
-	// ErrSo is no failure: somebody else has asked for the same before.
+	// ErrSo means that the change is already in effect. It is not a failure.
 	ErrSo = errors.New("it is so already")
 
-	// ErrGone is what a node is told that was forgotten.
+	// ErrGone is returned to a forgotten node that tries to rejoin.
 	ErrGone = errors.New("the cluster has forgotten this node: CLUSTER MEET brings it back, CLUSTER RESET makes it a cluster of its own")
 )
 
-// SlotError tells of a slot that is not as a change needs it.
+// SlotError reports a slot whose assignment conflicts with a change.
 type SlotError struct {
 	Slot int
-	Busy bool // it is served, else it is not
+	Busy bool // the slot is assigned; false: it is unassigned
 }
 
 func (e SlotError) Error() string {
@@ -74,10 +74,10 @@ func (e SlotError) Error() string {
 	return fmt.Sprintf("Slot %d is already unassigned", e.Slot)
 }
 
-// keptGone is how many forgotten nodes are remembered.
-const keptGone = 1000
+// maxForgotten is the number of forgotten nodes that the state remembers.
+const maxForgotten = 1000
 
-// Apply gives the state behind a change. After an error nothing has changed.
+// Apply returns the state after a change. On an error it returns the unchanged state.
 func (s *State) Apply(c *Change) (*State, error) {
 	n := *s
 	n.Version++
@@ -86,7 +86,7 @@ func (s *State) Apply(c *Change) (*State, error) {
 		return s, err
 	}
 	n.failMoves()
-	n.shut()
+	n.dropDanglingMarks()
 	return &n, nil
 }
 
@@ -117,8 +117,8 @@ func (s *State) change(c *Change) error {
 		}
 		return nil
 	case DelSlots:
-		s.strand(func(o Opening) bool { return !o.Import && set.Has(o.Slot) })
-		return s.free(&set)
+		s.markStrays(func(o Opening) bool { return !o.Import && set.Has(o.Slot) })
+		return s.unassign(&set)
 	}
 	sh, _ := s.Find(c.ID)
 	if sh == nil {
@@ -145,29 +145,29 @@ func (s *State) change(c *Change) error {
 		return s.replicate(sh, c)
 	case AddSlots:
 		for _, other := range s.Shards {
-			if slot := common(&other.Slots, &set); slot >= 0 {
+			if slot := firstCommon(&other.Slots, &set); slot >= 0 {
 				return SlotError{slot, true}
 			}
 		}
-		s.own(&set, sh.ID)
+		s.assign(&set, sh.ID)
 		return nil
 	case SetSlot:
-		if err := s.unmoved(&set); err != nil {
+		if err := s.checkNotMigrating(&set); err != nil {
 			return err
 		}
-		if had := sh.Slots; had == union(&had, &set) && !s.anyOpen(&set) {
+		if had := sh.Slots; had == union(&had, &set) && !s.anyMarked(&set) {
 			return ErrSo
 		}
-		s.own(&set, sh.ID)
+		s.assign(&set, sh.ID)
 		return nil
 	case Import, Migrate, Stable:
-		return s.open(sh, c, &set)
+		return s.markSlots(sh, c, &set)
 	}
 	return fmt.Errorf("unknown change %q: another node runs a newer version", c.Action)
 }
 
-// part gives a copy of a shard that may be changed.
-func (s *State) part(id string) *Shard {
+// mutableShard replaces a shard with a copy that may be modified, and returns the copy.
+func (s *State) mutableShard(id string) *Shard {
 	for i, sh := range s.Shards {
 		if sh.ID == id {
 			n := *sh
@@ -178,7 +178,8 @@ func (s *State) part(id string) *Shard {
 	return nil
 }
 
-// shardChange hands a change to the group of a shard. Versions and terms are the cluster's, so that those of two shards are never taken for each other.
+// shardChange applies a change to a shard's group. Versions and terms come from the cluster, so they are unique across
+// shards.
 func (s *State) shardChange(sh *Shard, c *Change) error {
 	before := *sh.Group
 	before.Version = s.Version - 1
@@ -191,11 +192,11 @@ func (s *State) shardChange(sh *Shard, c *Change) error {
 		after.Term = s.Epoch
 		s.Down = without(s.Down, after.Primary)
 	}
-	s.part(sh.ID).Group = after
+	s.mutableShard(sh.ID).Group = after
 	return nil
 }
 
-// join takes a node in, with the slots that it has served alone. A new one is a shard of its own.
+// join adds a node. A new node becomes a shard, with those of its slots that are still unassigned.
 func (s *State) join(c *Change, set *core.Slots) error {
 	m := &c.Member
 	if has(s.Gone, m.ID) && !c.Back {
@@ -203,7 +204,7 @@ func (s *State) join(c *Change, set *core.Slots) error {
 	}
 	for _, other := range s.Members() {
 		if other.With(m) {
-			s.lose(other)
+			s.clearAddress(other)
 		}
 	}
 	s.Gone = without(s.Gone, m.ID)
@@ -212,7 +213,7 @@ func (s *State) join(c *Change, set *core.Slots) error {
 	sh, _ := s.Find(m.ID)
 	if sh == nil {
 		for _, other := range s.Shards {
-			take(set, &other.Slots)
+			subtract(set, &other.Slots)
 		}
 		sum := sha1.Sum([]byte(m.ID + strconv.FormatUint(s.Version, 10)))
 		sh = &Shard{ID: hex.EncodeToString(sum[:]), Slots: *set, Group: &group.State{}}
@@ -221,8 +222,9 @@ func (s *State) join(c *Change, set *core.Slots) error {
 	return s.shardChange(sh, c)
 }
 
-// lose takes note that another node is where one was. That may come back elsewhere, all may have changed places, so it keeps its slots and its shard.
-func (s *State) lose(m group.Member) {
+// clearAddress handles a node whose address another node has taken. It keeps its slots and its shard, because it may
+// return at another address, for example when all nodes have swapped addresses.
+func (s *State) clearAddress(m group.Member) {
 	m.Host, m.Port, m.Control, m.TLSPort, m.Clients = "", 0, 0, 0, group.Front{}
 	m.Boot = "" // its process has ended
 	sh, _ := s.Find(m.ID)
@@ -230,18 +232,19 @@ func (s *State) lose(m group.Member) {
 	s.Down = append(without(s.Down, m.ID), m.ID)
 }
 
-// forget removes a node that will not come back by itself. One that serves slots has to be down: else it would go on.
+// forget removes a node and keeps it from rejoining automatically. A primary with slots has to be down, or it would
+// continue to serve them.
 func (s *State) forget(sh *Shard, c *Change) error {
 	if sh.Leads(c.ID) && !sh.Empty() && !s.IsDown(c.ID) {
 		return errLiveOwner
 	}
 	s.remove(sh, c.ID)
 	s.Gone = append(without(s.Gone, c.ID), c.ID)
-	s.Gone = s.Gone[max(0, len(s.Gone)-keptGone):]
+	s.Gone = s.Gone[max(0, len(s.Gone)-maxForgotten):]
 	return nil
 }
 
-// remove takes a node out of its shard, which ends with its last one.
+// remove takes a node out of its shard, and deletes the shard with its last node.
 func (s *State) remove(sh *Shard, id string) {
 	s.Down = without(s.Down, id)
 	if len(sh.Group.Members) == 1 {
@@ -270,16 +273,16 @@ func (s *State) replicate(sh *Shard, c *Change) error {
 	case sh.Leads(c.ID) && !sh.Empty():
 		return errServes
 	case to.Group.Primary == "":
-		return errNoLead
+		return errNoPrimary
 	}
-	come := []group.Member{*m}
-	if sh.Leads(c.ID) { // its replicas come along: without slots there is nothing for them to stay for
-		come = sh.Group.Members
+	moving := []group.Member{*m}
+	if sh.Leads(c.ID) { // its replicas move with it, because the shard has no slots
+		moving = sh.Group.Members
 		s.Shards = slices.DeleteFunc(s.Shards, func(o *Shard) bool { return o.ID == sh.ID })
 	} else {
 		s.remove(sh, c.ID)
 	}
-	for _, o := range come {
+	for _, o := range moving {
 		if err := s.shardChange(s.Shard(to.ID), &Change{Change: group.Change{Action: group.Join, ID: o.ID, Member: o}}); err != nil {
 			return err
 		}
@@ -287,45 +290,47 @@ func (s *State) replicate(sh *Shard, c *Change) error {
 	return nil
 }
 
-// own gives slots to a shard, whoever had them, and closes them.
-func (s *State) own(set *core.Slots, shard string) {
+// assign gives slots to a shard, whatever their owner, and clears that shard's importing marks for them.
+func (s *State) assign(set *core.Slots, shard string) {
 	for _, sh := range slices.Clone(s.Shards) {
 		left := sh.Slots
 		if left.Leave(set); left == (core.Slots{}) && !sh.Empty() && sh.ID != shard {
-			p := s.part(sh.ID)
+			p := s.mutableShard(sh.ID)
 			p.Heir, p.Emptied = shard, s.Version
 		}
 	}
-	_ = s.free(set)
+	_ = s.unassign(set)
 	s.Open = slices.DeleteFunc(slices.Clone(s.Open), func(o Opening) bool { return o.Shard == shard && set.Has(o.Slot) })
-	if sh := s.part(shard); sh != nil {
-		give(&sh.Slots, set)
+	if sh := s.mutableShard(shard); sh != nil {
+		addAll(&sh.Slots, set)
 		sh.Strays.Leave(set)
 		sh.Heir = ""
 	}
 }
 
-// strand notes, before some openings end, that their shards may have keys which would otherwise be taken for copies of another shard's.
-func (s *State) strand(ends func(Opening) bool) {
+// markStrays records, before the selected marks are cleared, that their shards may hold the only copy of some keys.
+// Such keys would otherwise be deleted as leftovers.
+func (s *State) markStrays(ends func(Opening) bool) {
 	for _, o := range s.Open {
 		if ends(o) {
-			if sh := s.part(o.Shard); sh != nil {
+			if sh := s.mutableShard(o.Shard); sh != nil {
 				sh.Strays.Add(o.Slot, o.Slot)
 			}
 		}
 	}
 }
 
-// free takes slots from whoever has them. A shard to which keys of them come may have some already, and would remove them if it did not count as that any more.
-func (s *State) free(set *core.Slots) error {
-	if err := s.unmoved(set); err != nil {
+// unassign takes slots from their owners. Importing marks stay: the importing shard may already hold keys, which it
+// would otherwise delete.
+func (s *State) unassign(set *core.Slots) error {
+	if err := s.checkNotMigrating(set); err != nil {
 		return err
 	}
 	rest := *set
 	for _, sh := range slices.Clone(s.Shards) {
-		if common(&sh.Slots, set) >= 0 {
-			take(&rest, &sh.Slots)
-			take(&s.part(sh.ID).Slots, set)
+		if firstCommon(&sh.Slots, set) >= 0 {
+			subtract(&rest, &sh.Slots)
+			subtract(&s.mutableShard(sh.ID).Slots, set)
 		}
 	}
 	s.Open = slices.DeleteFunc(slices.Clone(s.Open), func(o Opening) bool { return !o.Import && set.Has(o.Slot) })
@@ -335,17 +340,17 @@ func (s *State) free(set *core.Slots) error {
 	return nil
 }
 
-func (s *State) unmoved(set *core.Slots) error {
+func (s *State) checkNotMigrating(set *core.Slots) error {
 	for _, m := range s.Moves {
-		if theirs := m.Slots.Set(); m.State == Moving && common(&theirs, set) >= 0 {
+		if theirs := m.Slots.Set(); m.State == Moving && firstCommon(&theirs, set) >= 0 {
 			return errBusySlot
 		}
 	}
 	return nil
 }
 
-// open has keys of slots move one by one, or ends that.
-func (s *State) open(sh *Shard, c *Change, set *core.Slots) error {
+// markSlots sets or clears the importing or migrating mark of slots, for key-by-key migration.
+func (s *State) markSlots(sh *Shard, c *Change, set *core.Slots) error {
 	peer := ""
 	if c.Action != Stable {
 		to, _ := s.Find(c.Peer)
@@ -357,16 +362,16 @@ func (s *State) open(sh *Shard, c *Change, set *core.Slots) error {
 		}
 		peer = to.ID
 	}
-	if err := s.unmoved(set); err != nil {
+	if err := s.checkNotMigrating(set); err != nil {
 		return err
 	}
 	if c.Empty {
-		s.part(sh.ID).Strays.Leave(set)
+		s.mutableShard(sh.ID).Strays.Leave(set)
 		return nil
 	}
 	in := c.Action == Import
 	if c.Action == Stable {
-		s.strand(func(o Opening) bool { return o.Import && o.Shard == sh.ID && set.Has(o.Slot) })
+		s.markStrays(func(o Opening) bool { return o.Import && o.Shard == sh.ID && set.Has(o.Slot) })
 	}
 	s.Open = slices.DeleteFunc(slices.Clone(s.Open), func(o Opening) bool {
 		return set.Has(o.Slot) && o.Shard == sh.ID && (o.Import == in || c.Action == Stable)
@@ -382,22 +387,22 @@ func (s *State) open(sh *Shard, c *Change, set *core.Slots) error {
 	return nil
 }
 
-// shut ends openings of shards that are gone, or that lead to them.
-func (s *State) shut() {
+// dropDanglingMarks clears the marks whose shard or peer no longer exists.
+func (s *State) dropDanglingMarks() {
 	lost := func(o Opening) bool { return s.Shard(o.Shard) == nil || s.Shard(o.Peer) == nil }
 	if slices.ContainsFunc(s.Open, lost) {
-		s.strand(func(o Opening) bool { return o.Import && lost(o) })
+		s.markStrays(func(o Opening) bool { return o.Import && lost(o) })
 		s.Open = slices.DeleteFunc(slices.Clone(s.Open), lost)
 	}
 }
 
-func (s *State) anyOpen(set *core.Slots) bool {
+func (s *State) anyMarked(set *core.Slots) bool {
 	return slices.ContainsFunc(s.Open, func(o Opening) bool { return set.Has(o.Slot) })
 }
 
 func union(a, b *core.Slots) core.Slots {
 	sum := *a
-	give(&sum, b)
+	addAll(&sum, b)
 	return sum
 }
 

@@ -1,7 +1,8 @@
-// Package cluster decides which node of a cluster serves which slots. It has no I/O and no clock.
+// Package cluster is the state machine that assigns a cluster's slots to nodes. It has no I/O and no clock.
 //
-// State is what all nodes agree on by consensus. It has a Shard for each set of slots that move together: one primary and its replicas, which are a group (package
-// group) and choose their primary as any group does. State changes only by Changes, in the order of the log; those about the members of one shard are the group's own.
+// State is replicated with Raft. It has one Shard for each primary with its replicas, which form a failover group
+// (package group). Only Changes modify the State, in log order; those about a shard's members are passed to its group.
 //
-// A slot has one owner at most. It changes in one entry, for all nodes: by hand (AddSlots, DelSlots, SetSlot), or at the end of a Move.
+// A slot has at most one owner. Ownership changes with a single log entry: by command (AddSlots, DelSlots, SetSlot), or
+// at the end of a slot migration (Move).
 package cluster

@@ -1,4 +1,4 @@
-// Move: whole ranges of slots go to another shard in one step.
+// Move: atomic migration of slot ranges to another shard.
 
 package cluster
 
@@ -10,26 +10,26 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 )
 
-// Move is one. Source and Target are the primaries when it began: if either shard gets another one, the move has failed.
+// Move is a slot migration. Source and Target are the primaries at its start; a failover in either shard fails it.
 type Move struct {
 	ID     string
 	Slots  Ranges
-	Source string // node
-	Target string // node
+	Source string // node ID
+	Target string // node ID
 	State  MoveState
-	Reason string `json:",omitempty"` // why it has failed
+	Reason string `json:",omitempty"` // why it failed
 }
 
-// MoveState is how far a move is.
+// MoveState is the progress of a migration.
 type MoveState string
 
 const (
-	Moving MoveState = "moving" // the source serves the slots
-	Moved  MoveState = "moved"  // the target does
-	Failed MoveState = "failed" // the source does, for good
+	Moving MoveState = "moving" // in progress: the source owns the slots
+	Moved  MoveState = "moved"  // complete: the target owns them
+	Failed MoveState = "failed" // cancelled: the source keeps them
 )
 
-// keptMoves is how many moves are remembered that are over.
+// keptMoves is the number of migrations beyond which finished ones are dropped from the state.
 const keptMoves = 100
 
 var (
@@ -42,7 +42,7 @@ var (
 	errMoveNone   = errors.New("a migration needs at least one slot")
 )
 
-// Move gives one by its id, nil if there is none.
+// Move returns the migration with an ID, or nil.
 func (s *State) Move(id string) *Move {
 	for i := range s.Moves {
 		if s.Moves[i].ID == id {
@@ -52,7 +52,7 @@ func (s *State) Move(id string) *Move {
 	return nil
 }
 
-// Busy tells whether a slot is part of a move.
+// Busy reports whether a slot is part of a running migration.
 func (s *State) Busy(slot int) bool {
 	return slices.ContainsFunc(s.Moves, func(m Move) bool {
 		return m.State == Moving && slices.ContainsFunc(m.Slots, func(r Range) bool { return r.First <= slot && slot <= r.Last })
@@ -75,17 +75,17 @@ func (s *State) beginMove(m Move) error {
 		return errMoveOwner
 	case to == nil || to == from || !to.Leads(m.Target):
 		return errMoveTarget
-	case from.Group.Primary != m.Source || to.Group.Primary != m.Target: // it has started again just now
-		return errNoLead
+	case from.Group.Primary != m.Source || to.Group.Primary != m.Target: // one of them has just restarted
+		return errNoPrimary
 	}
-	if take(&rest, &from.Slots); rest != (core.Slots{}) {
+	if subtract(&rest, &from.Slots); rest != (core.Slots{}) {
 		return errMoveOwner
 	}
 	if slices.ContainsFunc(s.Open, func(o Opening) bool { return set.Has(o.Slot) }) {
 		return errMoveBusy
 	}
 	for _, other := range s.Moves {
-		if theirs := other.Slots.Set(); other.State == Moving && common(&theirs, &set) >= 0 {
+		if theirs := other.Slots.Set(); other.State == Moving && firstCommon(&theirs, &set) >= 0 {
 			return errMoveBusy
 		}
 	}
@@ -100,7 +100,7 @@ func (s *State) beginMove(m Move) error {
 	return nil
 }
 
-// endMove gives the slots to the target, or leaves them where they are.
+// endMove completes or cancels a migration.
 func (s *State) endMove(id string, end MoveState, reason string) error {
 	s.Moves = slices.Clone(s.Moves)
 	m := s.Move(id)
@@ -118,12 +118,12 @@ func (s *State) endMove(id string, end MoveState, reason string) error {
 	if end == Moved {
 		set := m.Slots.Set()
 		to, _ := s.Find(m.Target)
-		s.own(&set, to.ID)
+		s.assign(&set, to.ID)
 	}
 	return nil
 }
 
-// failMoves ends all moves of a node that is not its shard's primary any more.
+// failMoves cancels the migrations whose source or target is no longer a primary.
 func (s *State) failMoves() {
 	for _, m := range s.Moves {
 		from, _ := s.Find(m.Source)

@@ -1,4 +1,4 @@
-// Ranges: slots as people and entries of the log write them.
+// Ranges: sets of slots in the form used by commands and log entries.
 
 package cluster
 
@@ -13,10 +13,11 @@ import (
 // Range is the slots from First to Last.
 type Range struct{ First, Last int }
 
-// Ranges are in ascending order, and do not touch.
+// Ranges are in ascending order, and neither overlap nor adjoin.
 type Ranges []Range
 
-// RangesOf lists the slots of a set. Every node asks this of every shard whenever anything changes, so it goes from run to run, not from slot to slot.
+// RangesOf converts a set to ranges. Every node calls it for every shard at each change, so it iterates over runs of
+// bits instead of slots.
 func RangesOf(s *core.Slots) (list Ranges) {
 	for i, word := range s {
 		for at := i * 64; word != 0; {
@@ -36,7 +37,7 @@ func RangesOf(s *core.Slots) (list Ranges) {
 	return list
 }
 
-// Set is the same as a set.
+// Set converts the ranges to a set.
 func (r Ranges) Set() (s core.Slots) {
 	for _, one := range r {
 		s.Add(max(one.First, 0), min(one.Last, core.SlotCount-1))
@@ -52,7 +53,7 @@ func (r Ranges) Len() (n int) {
 	return n
 }
 
-// String writes them as CLUSTER NODES does: 0-5460 7000.
+// String formats the ranges as CLUSTER NODES does: 0-5460 7000.
 func (r Ranges) String() string {
 	var b strings.Builder
 	for i, one := range r {
@@ -68,22 +69,22 @@ func (r Ranges) String() string {
 	return b.String()
 }
 
-// take removes the slots of b from a.
-func take(a, b *core.Slots) {
+// subtract removes the slots of b from a.
+func subtract(a, b *core.Slots) {
 	for i := range a {
 		a[i] &^= b[i]
 	}
 }
 
-// give adds them.
-func give(a, b *core.Slots) {
+// addAll adds the slots of b to a.
+func addAll(a, b *core.Slots) {
 	for i := range a {
 		a[i] |= b[i]
 	}
 }
 
-// common gives a slot that is in both, -1 if there is none.
-func common(a, b *core.Slots) int {
+// firstCommon returns the lowest slot that is in both sets, or -1.
+func firstCommon(a, b *core.Slots) int {
 	for i := range a {
 		if both := a[i] & b[i]; both != 0 {
 			return i*64 + bits.TrailingZeros64(both)

@@ -1,4 +1,4 @@
-// State: what the nodes of a cluster agree on.
+// State: the replicated state of a cluster.
 
 package cluster
 
@@ -9,15 +9,15 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group"
 )
 
-// State is never changed: Apply gives another one. Whoever has it may keep it.
+// State is immutable: Apply returns a new one, so callers may keep it.
 type State struct {
 	Version uint64
-	Epoch   uint64    // the highest term of any shard: no two shards ever have the same
-	Shards  []*Shard  // in the order in which they came
-	Open    []Opening // slots that SETSLOT has opened, key by key
-	Moves   []Move    // the latest last; those that are over are kept for a while
-	Down    []string  // nodes that do not answer
-	Gone    []string  // nodes that were forgotten lately, and do not come back by themselves
+	Epoch   uint64    // the highest term of any shard; terms are unique across shards
+	Shards  []*Shard  // in order of creation
+	Open    []Opening // importing and migrating marks of CLUSTER SETSLOT
+	Moves   []Move    // oldest first, including recently finished ones
+	Down    []string  // unreachable nodes
+	Gone    []string  // recently forgotten nodes, which may not rejoin automatically
 }
 
 // Shard is a primary and its replicas, and the slots that they serve.
@@ -26,22 +26,23 @@ type Shard struct {
 	Slots core.Slots
 	Group *group.State
 
-	// Strays are slots of which the shard may have keys that are nowhere else, though it does not serve them: their keys moved one by one when somebody ended that.
+	// Strays are slots that the shard does not own, but of which it may hold the only copy of some keys, because a
+	// key-by-key migration was interrupted.
 	Strays core.Slots `json:",omitzero"`
 
 	Heir    string `json:",omitempty"` // the shard that took the last slot of this one
-	Emptied uint64 `json:",omitempty"` // the version in which it did
+	Emptied uint64 `json:",omitempty"` // the state's version at that time
 }
 
-// Opening is a slot whose keys move one by one. The shard at its other end has one too, if somebody has said so there.
+// Opening marks a slot as importing or migrating in one shard. The peer has a mark only if one was set there too.
 type Opening struct {
 	Slot   int
-	Shard  string // whose it is
-	Import bool   // the keys come to this shard, else they leave it
+	Shard  string // the shard that has the mark
+	Import bool   // importing; false: migrating
 	Peer   string // the shard at the other end
 }
 
-// Find gives a node and its shard, nil if there is none.
+// Find returns a node and its shard, or nil.
 func (s *State) Find(id string) (*Shard, *group.Member) {
 	for _, sh := range s.Shards {
 		if m := sh.Group.Find(id); m != nil {
@@ -51,7 +52,7 @@ func (s *State) Find(id string) (*Shard, *group.Member) {
 	return nil, nil
 }
 
-// Shard gives one by its id, nil if there is none.
+// Shard returns the shard with an ID, or nil.
 func (s *State) Shard(id string) *Shard {
 	for _, sh := range s.Shards {
 		if sh.ID == id {
@@ -61,30 +62,30 @@ func (s *State) Shard(id string) *Shard {
 	return nil
 }
 
-// Lead is the shard's primary; one that starts again still counts, until another takes its place. nil: there is none.
+// Lead returns the shard's primary, or nil. A restarting primary counts until another node is promoted.
 func (sh *Shard) Lead() *group.Member {
 	if m := sh.Group.Find(sh.Group.Primary); m != nil {
 		return m
 	}
-	if len(sh.Group.Members) == 1 { // it has just come: tools must not take it for a replica
+	if len(sh.Group.Members) == 1 { // it has just joined, and tools must not mistake it for a replica
 		return &sh.Group.Members[0]
 	}
 	return sh.Group.Find(sh.Group.Last)
 }
 
-// Leads tells whether a node is its shard's primary.
+// Leads reports whether a node is the shard's primary.
 func (sh *Shard) Leads(id string) bool {
 	m := sh.Lead()
 	return m != nil && m.ID == id
 }
 
-// Empty tells whether the shard serves no slots.
+// Empty reports whether the shard owns no slots.
 func (sh *Shard) Empty() bool { return sh.Slots == core.Slots{} }
 
-// IsDown tells whether a node does not answer.
+// IsDown reports whether a node is unreachable.
 func (s *State) IsDown(id string) bool { return has(s.Down, id) }
 
-// Members are all nodes.
+// Members returns all nodes.
 func (s *State) Members() (list []group.Member) {
 	for _, sh := range s.Shards {
 		list = append(list, sh.Group.Members...)
@@ -92,12 +93,12 @@ func (s *State) Members() (list []group.Member) {
 	return list
 }
 
-// IsOpen tells whether keys of a slot move one by one, as far as either side knows.
+// IsOpen reports whether any shard has marked a slot as importing or migrating.
 func (s *State) IsOpen(slot int) bool {
 	return slices.ContainsFunc(s.Open, func(o Opening) bool { return o.Slot == slot })
 }
 
-// Receives tells whether keys are on their way to a shard, or may be.
+// Receives reports whether a shard has importing slots or is the target of a running migration.
 func (s *State) Receives(sh *Shard) bool {
 	return slices.ContainsFunc(s.Open, func(o Opening) bool { return o.Import && o.Shard == sh.ID }) ||
 		slices.ContainsFunc(s.Moves, func(m Move) bool { return m.State == Moving && sh.Group.Find(m.Target) != nil })

@@ -1,4 +1,4 @@
-// Random histories of clusters, and what has to hold after every entry.
+// Tests of the state machine: scenarios, and invariants under random histories.
 
 package cluster
 
@@ -19,7 +19,7 @@ func join(id string, port int, boot string) *Change {
 	return &Change{Change: group.Change{Action: group.Join, ID: id, Member: group.Member{ID: id, Boot: boot, Host: "h", Port: port}}, Back: true}
 }
 
-// owner is the shard that serves a slot, nil if there is none.
+// owner returns the shard that owns a slot, or nil.
 func owner(s *State, slot int) *Shard {
 	for _, sh := range s.Shards {
 		if sh.Slots.Has(slot) {
@@ -29,7 +29,7 @@ func owner(s *State, slot int) *Shard {
 	return nil
 }
 
-// promote gives the change that makes a node the primary of its shard.
+// promote returns the change that makes a node the primary of its shard.
 func promote(s *State, id string) *Change {
 	sh, m := s.Find(id)
 	if m == nil {
@@ -42,7 +42,7 @@ func about(action group.Action, id, peer string, slots ...Range) *Change {
 	return &Change{Change: group.Change{Action: action, ID: id}, Peer: peer, Slots: slots}
 }
 
-// history applies changes that must all work.
+// history applies changes that must all succeed.
 func history(t *testing.T, s *State, changes ...*Change) *State {
 	t.Helper()
 	for _, c := range changes {
@@ -55,7 +55,7 @@ func history(t *testing.T, s *State, changes ...*Change) *State {
 	return s
 }
 
-// three are nodes a, b and c with a third of the slots each, and r, a replica of a that is in step.
+// three returns a cluster of primaries a, b and c with a third of the slots each, and r, an in-sync replica of a.
 func three(t *testing.T) *State {
 	s := &State{}
 	for i, id := range []string{"a", "b", "c", "r"} {
@@ -79,7 +79,7 @@ func TestReplicasFollowAndTakeOver(t *testing.T) {
 	}
 }
 
-func TestReplicaOfNobody(t *testing.T) {
+func TestReplicateWithoutAPeer(t *testing.T) {
 	s := three(t)
 	s = history(t, s, about(Replicate, "r", ""))
 	if sh, _ := s.Find("r"); !sh.Leads("r") || !sh.Empty() || len(s.Shards) != 4 || !owner(s, 17).Leads("a") {
@@ -92,8 +92,8 @@ func TestReplicaOfNobody(t *testing.T) {
 	}
 }
 
-// TestAnEmptyShardGoesTogether: the replicas of a primary that becomes one itself come along, also one that is down.
-func TestAnEmptyShardGoesTogether(t *testing.T) {
+// When an empty primary becomes a replica, its replicas move with it, even one that is down.
+func TestReplicasMoveWithAnEmptyPrimary(t *testing.T) {
 	s := three(t)
 	s = history(t, s, about(Down, "r", ""), about(SetSlot, "b", "", Range{0, 4999}))
 	if sh, _ := s.Find("a"); sh.Heir != "" {
@@ -111,7 +111,7 @@ func TestAnEmptyShardGoesTogether(t *testing.T) {
 	}
 }
 
-// TestVolunteer has a replica that can be spared come to the primary without one.
+// A spare replica migrates to a primary that has none.
 func TestVolunteer(t *testing.T) {
 	s := three(t)
 	volunteers := func(keep int) (list []string) {
@@ -183,7 +183,7 @@ func TestMoves(t *testing.T) {
 	}
 }
 
-func TestForgottenNodesStayAway(t *testing.T) {
+func TestForgottenNodesCannotRejoin(t *testing.T) {
 	s := three(t)
 	if _, err := s.Apply(about(group.Forget, "b", "")); err == nil || err.Error() != errLiveOwner.Error() {
 		t.Errorf("a live node with slots was forgotten: %v", err)
@@ -200,8 +200,8 @@ func TestForgottenNodesStayAway(t *testing.T) {
 	history(t, s, join("b", 1, "2"))
 }
 
-// TestNodesChangePlaces: a node that comes to where another one was does not end that, which may come back elsewhere.
-func TestNodesChangePlaces(t *testing.T) {
+// A node that takes another node's address does not remove that node, which may return at a new address.
+func TestNodesSwapAddresses(t *testing.T) {
 	s := history(t, three(t), join("a", 2, "2"))
 	sh, b := s.Find("b")
 	if sh == nil || sh != owner(s, 6000) || !b.Lost() || !s.IsDown("b") || sh.Group.Primary != "" {
@@ -215,7 +215,7 @@ func TestNodesChangePlaces(t *testing.T) {
 	}
 }
 
-// TestALostReplicaIsNotWaitedFor: where another node has taken its place for good, it counts neither as one that is silent nor among those that vote.
+// A replica whose address was taken counts neither as unresponsive nor as a voter.
 func TestALostReplicaIsNotWaitedFor(t *testing.T) {
 	s := history(t, three(t), join("n", 4, "1"))
 	s = history(t, s, promote(s, "n"))
@@ -233,7 +233,7 @@ func TestALostReplicaIsNotWaitedFor(t *testing.T) {
 	}
 }
 
-// TestRandomHistories applies what comes, and looks at what must always hold.
+// TestRandomHistories applies random changes and checks the invariants after each.
 func TestRandomHistories(t *testing.T) {
 	for seed := range uint64(10) {
 		r := rand.New(rand.NewPCG(seed, 1))
@@ -311,16 +311,16 @@ func some(r *rand.Rand, s *State) *Change {
 	return about(Up, id, "")
 }
 
-// wrong says what does not hold, "" if all does.
+// wrong returns the invariant that is violated, or "".
 func wrong(before, s *State) string {
 	var served core.Slots
 	ids, addresses, terms := map[string]bool{}, map[string]bool{}, map[uint64]bool{}
 	for _, sh := range s.Shards {
-		if slot := common(&served, &sh.Slots); slot >= 0 {
+		if slot := firstCommon(&served, &sh.Slots); slot >= 0 {
 			return fmt.Sprintf("slot %d has two owners", slot)
 		}
-		give(&served, &sh.Slots)
-		if slot := common(&sh.Strays, &sh.Slots); slot >= 0 {
+		addAll(&served, &sh.Slots)
+		if slot := firstCommon(&sh.Strays, &sh.Slots); slot >= 0 {
 			return fmt.Sprintf("slot %d is its shard's own, and strays are there", slot)
 		}
 		if len(sh.Group.Members) == 0 {
@@ -382,11 +382,11 @@ func TestRangesOf(t *testing.T) {
 	}
 }
 
-// TestSlotsStillComeToOthers: whoever gives a slot away, or takes it, does not end what other shards have said of it: they may have keys.
-func TestSlotsStillComeToOthers(t *testing.T) {
+// Assigning or unassigning a slot keeps the importing marks of other shards, which may hold keys.
+func TestImportingMarksSurviveReassignment(t *testing.T) {
 	slot := Range{100, 100}
 	s := history(t, three(t), about(Migrate, "a", "b", slot), about(Import, "b", "a", slot), about(Import, "c", "a", slot))
-	open := func() (list []string) {
+	markSlots := func() (list []string) {
 		for _, o := range s.Open {
 			list = append(list, fmt.Sprint(s.Shard(o.Shard).Lead().ID, o.Import))
 		}
@@ -401,13 +401,13 @@ func TestSlotsStillComeToOthers(t *testing.T) {
 		{about(SetSlot, "b", "", slot), []string{"ctrue"}},
 	} {
 		s = history(t, s, step.change)
-		if got := open(); !slices.Equal(got, step.want) {
+		if got := markSlots(); !slices.Equal(got, step.want) {
 			t.Errorf("after %s it is open in %q instead of %q", step.change.Action, got, step.want)
 		}
 	}
 }
 
-// TestStrays: keys that moved one by one when somebody ended that are nowhere else, so the state names the shards that may have some.
+// After an interrupted key-by-key migration, the state names the shards that may hold the only copy of some keys.
 func TestStrays(t *testing.T) {
 	slot := Range{100, 100}
 	begin := history(t, three(t), about(Migrate, "a", "b", slot), about(Import, "b", "a", slot))
@@ -438,8 +438,9 @@ func TestStrays(t *testing.T) {
 	}
 }
 
-// TestHeirs: who took a shard's last slot, told apart from the time before, as a node may learn of several changes at once.
-func TestHeirs(t *testing.T) {
+// The state records which shard took another's last slot, and in which version, because a node may learn of several
+// changes at once.
+func TestEmptiedShardRecordsItsSuccessor(t *testing.T) {
 	s := three(t)
 	find := func() *Shard { sh, _ := s.Find("b"); return sh }
 	all := RangesOf(&find().Slots)

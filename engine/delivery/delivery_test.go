@@ -60,7 +60,7 @@ func TestFile(t *testing.T) {
 	}
 	q.Add(hclog.Info, []byte("three"))
 	q.Close() // what is there is written
-	<-q.over
+	<-q.stopped
 	if got := text(path); got != "three\n" {
 		t.Errorf("after a rotation: %q", got)
 	}
@@ -151,7 +151,7 @@ func TestSilentFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	<-q.over
+	<-q.stopped
 	_ = r.Close()
 }
 
@@ -171,7 +171,7 @@ func TestNobodyWaits(t *testing.T) {
 		t.Errorf("%d lines of 10 MB are lost at once, %d bytes are kept", n, q.bytes)
 	}
 	q.Close()
-	<-q.over // on a busy machine Close may not wait for it
+	<-q.stopped // on a busy machine Close may not wait for it
 	if n := Lost() - before; n != 10 {
 		t.Errorf("%d lines are counted as lost in the end", n)
 	}

@@ -1,6 +1,6 @@
-// Package delivery brings lines of logs to where the operator wants them: a file, syslog or a web address. Who writes a line never waits for it.
+// Package delivery sends log lines to a file, syslog or an HTTP endpoint, without ever blocking the writer.
 //
-// This file is the queue between the two. It is bounded: while a place takes no lines, newer ones are lost and counted.
+// This file holds the bounded queue in between. While it is full, new lines are dropped and counted.
 package delivery
 
 import (
@@ -17,22 +17,22 @@ import (
 )
 
 const (
-	queueBytes = 4 << 20
-	batchBytes = 512 << 10
-	gather     = 100 * time.Millisecond // lines that come together are sent together
-	firstPause = 200 * time.Millisecond // after a failure, then twice as long with each
-	lastPause  = 30 * time.Second
-	lastWords  = 2 * time.Second // for what is left when the server ends
+	queueBytes   = 4 << 20
+	batchBytes   = 512 << 10
+	batchDelay   = 100 * time.Millisecond // collects lines into a batch
+	minBackoff   = 200 * time.Millisecond // the backoff after a failure, doubled with each further one
+	maxBackoff   = 30 * time.Second
+	drainTimeout = 2 * time.Second // for the lines that are queued at shutdown
 )
 
-// Of all queues since the start.
+// Totals of all queues since the process started.
 var delivered, lost atomic.Int64
 
-// Delivered and Lost are the lines that have arrived, and that had to be given up.
+// Delivered and Lost return the number of lines that were sent, and that were dropped.
 func Delivered() int64 { return delivered.Load() }
 func Lost() int64      { return lost.Load() }
 
-// Rows are the same as statistics of an engine.
+// Rows returns those counters as rows of an engine's statistics.
 func Rows[F any]() []stat.Row[F] {
 	return []stat.Row[F]{
 		stat.Counter("log_lines_delivered", "Log lines delivered to the log-delivery and slowlog-delivery destinations.", "log_lines_delivered_total", func(F) any { return Delivered() }),
@@ -40,36 +40,37 @@ func Rows[F any]() []stat.Row[F] {
 	}
 }
 
-// line is one with its newline.
+// line is a log line, including its newline.
 type line struct {
 	level hclog.Level
 	text  []byte
 }
 
-// place takes lines; done says how many of them it has.
-type place interface {
+// sink is a destination. done is the number of lines that it has accepted.
+type sink interface {
 	send(ctx context.Context, lines []line) (done int, err error)
 }
 
-// Queue is what lines wait in. Its methods may be called from any goroutine, with any lock held.
+// Queue buffers lines for one destination. Its methods may be called from any goroutine, with any lock held.
 type Queue struct {
-	to   place
-	name string // for the log
-	wake chan struct{}
-	stop chan struct{}
-	over chan struct{} // closed when the last attempt was made
-	once sync.Once
+	to      sink
+	name    string // for the log
+	wake    chan struct{}
+	stop    chan struct{}
+	stopped chan struct{} // closed after the last attempt to send
+	once    sync.Once
 
-	ctx    context.Context // of attempts to send
+	ctx    context.Context // cancels a send in progress
 	cancel context.CancelFunc
 
-	mu      sync.Mutex // guards the rest; a leaf
+	mu      sync.Mutex // guards the rest; a leaf lock
 	lines   []line
 	bytes   int
 	started bool
 }
 
-// New makes the queue for a destination as the settings have it; nil for an empty one, which takes lines too and forgets them. json: the lines are objects.
+// New returns the queue for a destination setting. For an empty one it returns nil, which is a valid Queue that
+// discards lines. json means that the lines are JSON objects.
 func New(destination string, json bool) (*Queue, error) {
 	if destination == "" {
 		return nil, nil
@@ -81,18 +82,18 @@ func New(destination string, json bool) (*Queue, error) {
 	return newQueue(to, name), nil
 }
 
-// Syslog makes the queue for this machine's syslog, with the program's name and the facility that messages get there.
+// Syslog returns a queue for the local syslog, with a program name and a facility.
 func Syslog(ident, facility string) *Queue {
-	return newQueue(ownSyslog(ident, facility), "syslog")
+	return newQueue(localSyslog(ident, facility), "syslog")
 }
 
-func newQueue(to place, name string) *Queue {
-	q := &Queue{to: to, name: name, wake: make(chan struct{}, 1), stop: make(chan struct{}), over: make(chan struct{})}
+func newQueue(to sink, name string) *Queue {
+	q := &Queue{to: to, name: name, wake: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{})}
 	q.ctx, q.cancel = context.WithCancel(context.Background())
 	return q
 }
 
-// Add takes a copy of a line.
+// Add queues a copy of a line.
 func (q *Queue) Add(level hclog.Level, text []byte) {
 	if q == nil || len(text) == 0 {
 		return
@@ -111,11 +112,11 @@ func (q *Queue) Add(level hclog.Level, text []byte) {
 	q.bytes += len(own)
 	select {
 	case q.wake <- struct{}{}:
-	default: // it is awake
+	default: // a wakeup is already pending
 	}
 }
 
-// Start begins to send. Lines of before are not lost.
+// Start begins delivery, including that of lines queued earlier.
 func (q *Queue) Start(log hclog.Logger) {
 	if q == nil {
 		return
@@ -126,7 +127,8 @@ func (q *Queue) Start(log hclog.Logger) {
 	engine.Go("log delivery", log, func() { q.run(log) })
 }
 
-// Close ends it, after a last attempt to send what is there. A file that does not answer, such as a pipe that nobody reads, is left: its goroutine ends with the process.
+// Close stops delivery after a last attempt to send the queued lines. It abandons a write that blocks, for example on a
+// pipe without a reader; that goroutine ends with the process.
 func (q *Queue) Close() {
 	if q == nil {
 		return
@@ -136,15 +138,15 @@ func (q *Queue) Close() {
 	started := q.started
 	q.mu.Unlock()
 	if started {
-		defer time.AfterFunc(lastWords/2, q.cancel).Stop()
+		defer time.AfterFunc(drainTimeout/2, q.cancel).Stop()
 		select {
-		case <-q.over:
-		case <-time.After(2 * lastWords):
+		case <-q.stopped:
+		case <-time.After(2 * drainTimeout):
 		}
 	}
 }
 
-// batch gives the lines to be sent next. They stay in the queue.
+// batch returns the next lines to send, without removing them.
 func (q *Queue) batch() []line {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -169,7 +171,7 @@ func (q *Queue) drop(n int) {
 }
 
 func (q *Queue) run(log hclog.Logger) {
-	defer close(q.over)
+	defer close(q.stopped)
 	defer q.cancel()
 	pause := time.Duration(0)
 	for on := true; on; {
@@ -177,7 +179,7 @@ func (q *Queue) run(log hclog.Logger) {
 		case <-q.stop:
 			on = false
 		case <-q.wake:
-			on = q.wait(gather)
+			on = q.wait(batchDelay)
 		}
 		for lines := q.batch(); on && len(lines) > 0; lines = q.batch() {
 			err := q.send(q.ctx, lines)
@@ -191,11 +193,11 @@ func (q *Queue) run(log hclog.Logger) {
 			if pause == 0 {
 				log.Warn("log delivery failed; lines are buffered and will be dropped if the buffer fills", "to", q.name, "error", err)
 			}
-			pause = min(max(2*pause, firstPause), lastPause)
+			pause = min(max(2*pause, minBackoff), maxBackoff)
 			on = q.wait(pause)
 		}
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), lastWords/2)
+	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout/2)
 	defer cancel()
 	for lines := q.batch(); len(lines) > 0 && q.send(ctx, lines) == nil; {
 		lines = q.batch()
@@ -206,7 +208,7 @@ func (q *Queue) run(log hclog.Logger) {
 	q.lines = nil
 }
 
-// wait lets some time pass; false: the queue is being closed.
+// wait sleeps for d. It returns false if the queue is closed meanwhile.
 func (q *Queue) wait(d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
@@ -218,7 +220,7 @@ func (q *Queue) wait(d time.Duration) bool {
 	}
 }
 
-// send tries once. What the place has, or refuses for good, leaves the queue.
+// send makes one attempt, and removes the lines that the sink accepted or permanently rejected.
 func (q *Queue) send(ctx context.Context, lines []line) error {
 	done, err := q.to.send(ctx, lines)
 	delivered.Add(int64(done))
@@ -230,7 +232,7 @@ func (q *Queue) send(ctx context.Context, lines []line) error {
 	return err
 }
 
-// refusedError is a place's final word about some lines.
+// refusedError is a permanent rejection, which is not retried.
 type refusedError struct{ reason string }
 
 func (e *refusedError) Error() string { return "refused: " + e.reason }

@@ -1,4 +1,4 @@
-// The clock by which leases run, which goes on while the machine sleeps and never jumps.
+// The lease clock: monotonic, and running during suspend.
 
 package lease
 
@@ -11,14 +11,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Now reads a clock that all processes of a machine have in common, and that goes on while it sleeps.
+// Now reads a clock that all processes of a host share, and that includes time spent suspended.
 func Now() time.Duration {
 	var t unix.Timespec
 	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &t) // never fails
 	return time.Duration(t.Nano())
 }
 
-// boot names the time since the machine was started.
+// boot returns the ID of the current boot.
 var boot = sync.OnceValue(func() []byte {
 	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	return bytes.TrimSpace(id)

@@ -1,4 +1,4 @@
-// The same where the system has no such clock.
+// The lease clock on systems without CLOCK_BOOTTIME.
 
 //go:build !linux
 
@@ -6,7 +6,7 @@ package lease
 
 import "time"
 
-// Now reads the time of day: there is no service on this system.
+// Now reads the wall clock. The service does not run on these systems.
 func Now() time.Duration { return time.Duration(time.Now().UnixNano()) }
 
 func boot() []byte { return nil }

@@ -1,4 +1,5 @@
-// Package lease is a file that says until when the servers of a host may take writes. Whoever looks after them writes it, and they read it: so nobody has to wake them.
+// Package lease reads and writes the file that says until when a host's servers may accept writes. The service renews
+// it, and servers read it on demand, so renewal does not wake them.
 package lease
 
 import (
@@ -9,18 +10,19 @@ import (
 	"time"
 )
 
-// Write has the lease last until the clock of Now shows a time.
+// Write sets the lease's expiry, on the clock of Now.
 func Write(path string, until time.Duration) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}
 	text := append(binary.BigEndian.AppendUint64(nil, uint64(until)), boot()...)
-	_, err = f.WriteAt(append(text, text...), 0) // twice: who reads in the middle of it sees that
+	_, err = f.WriteAt(append(text, text...), 0) // two copies let a reader detect a torn read
 	return errors.Join(err, f.Close())
 }
 
-// Read gives for how long the lease still lasts; 0: it is over, or there is none. The clock begins anew with the machine, so a lease of before does not count.
+// Read returns the lease's remaining time, or 0 if it has expired or is missing. The clock restarts at boot, so a lease
+// from an earlier boot is invalid.
 func Read(path string) time.Duration {
 	for range 3 {
 		text, err := os.ReadFile(path)

@@ -26,13 +26,13 @@ const (
 )
 
 // group leave
-func cmdGROUPLEAVE(x *call) string { return x.orderMember(x.e.group.Depart) }
+func cmdGROUPLEAVE(x *call) string { return x.runGroupCommand(x.e.group.Depart) }
 
 // group takeover
-func cmdGROUPTAKEOVER(x *call) string { return x.orderMember(x.e.group.TakeOver) }
+func cmdGROUPTAKEOVER(x *call) string { return x.runGroupCommand(x.e.group.TakeOver) }
 
-// orderMember suspends the client until an operator's order has been carried out, which takes network round trips.
-func (x *call) orderMember(order func() error) string {
+// runGroupCommand suspends the client until an operator's command is complete, which takes network round trips.
+func (x *call) runGroupCommand(order func() error) string {
 	s := x.s
 	switch {
 	case !x.mayChangeCluster():

@@ -1,4 +1,4 @@
-// Expired keys: which misses are of items that had expired.
+// Recently expired keys, to attribute misses to expiry.
 
 package memcached
 
@@ -8,21 +8,21 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 )
 
-// expiredKeys has the hashes of the keys that expired last. The store removes items when they are due, so a get finds nothing that could tell why it misses.
-// A later key takes the place of an earlier one; 0 is a free place.
+// expiredKeys is a direct-mapped cache of the hashes of recently expired keys. The store removes expired items in the
+// background, so a get cannot otherwise determine why it missed. 0 marks a free entry.
 type expiredKeys [1 << 15]atomic.Uint32
 
-func (e *expiredKeys) place(k core.Key) (at *atomic.Uint32, mark uint32) {
+func (e *expiredKeys) entry(k core.Key) (at *atomic.Uint32, mark uint32) {
 	return &e[k.Hash%uint64(len(e))], uint32(k.Hash>>32) | 1
 }
 
 func (e *expiredKeys) add(k core.Key) {
-	at, mark := e.place(k)
+	at, mark := e.entry(k)
 	at.Store(mark)
 }
 
-// take tells whether the key is one of them, and forgets it: only the first miss is due to the expiry.
+// take reports whether the key expired recently, and forgets it: only the first miss counts as caused by expiry.
 func (e *expiredKeys) take(k core.Key) bool {
-	at, mark := e.place(k)
+	at, mark := e.entry(k)
 	return at.Load() == mark && at.CompareAndSwap(mark, 0)
 }

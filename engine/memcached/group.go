@@ -1,4 +1,4 @@
-// membership: this server's part in a group, whose members choose the primary by themselves. That one alone serves items; the others have them too.
+// Membership in a failover group. Only the elected primary serves items; the other members replicate them.
 
 package memcached
 
@@ -18,21 +18,22 @@ import (
 	"github.com/cachesrv/cachesrv/engine/internal/barrier"
 )
 
-// membership is a member.Server. Lead and Follow are called by one goroutine.
+// membership implements member.Server, barrier.Primary and engine.Gate. One goroutine calls Lead and Follow.
 type membership struct {
 	member.Membership
 	e  *Engine
 	on bool
 
-	bounded atomic.Bool // see followLeaseFile
+	hasLeaseFile atomic.Bool // a lease file is configured
 
 	durability    *config.Value // replication-durability: 1 for sync
 	barrier       *barrier.Barrier
 	acksRequested atomic.Uint64 // the end of the change log at the last request for acknowledgements
 
-	own     atomic.Bool            // the items are this server's, if it has a lease
-	primary atomic.Pointer[string] // where clients are served, "" if nobody knows
-	changed chan struct{}          // closed when the last change of roles is done; nil: there was none. It belongs to who calls Lead and Follow
+	isPrimary atomic.Bool            // this server is the primary, and serves while it holds the lease
+	primary   atomic.Pointer[string] // the primary's client address, "" if unknown
+	// closed when the last role change is complete; nil before the first. Owned by the caller of Lead and Follow.
+	changed chan struct{}
 
 	led      atomic.Bool    // this process has been the primary
 	tasks    sync.WaitGroup // see start
@@ -41,7 +42,7 @@ type membership struct {
 	pause    pause
 	handover chan struct{} // holds a token during a handover; no mutex, because that waits for the network
 
-	freezing sync.Mutex // guards frozen; taken outside of the store
+	freezing sync.Mutex // guards frozen; taken before the store lock
 	frozen   changelog.Reason
 }
 
@@ -50,7 +51,7 @@ func (g *membership) init(e *Engine) error {
 	g.primary.Store(new(string))
 	g.discards.files, g.handover = vfs.OS, make(chan struct{}, 1)
 	if g.on {
-		g.freeze(changelog.Following, true) // items from a memory file must stay at their position
+		g.freeze(changelog.Following, true) // items from a memory file must keep their replication offset
 		e.conf.OnChange("availability-zone", func(zone string) {
 			if m := g.Present(); m != nil {
 				m.Move(func(at *group.Member) { at.Zone = zone })
@@ -62,7 +63,7 @@ func (g *membership) init(e *Engine) error {
 	return g.initBarrier()
 }
 
-// join takes part in the group, which says what the server is.
+// join joins the group, which then assigns the server's role.
 func (g *membership) join() error {
 	e := g.e
 	o, err := member.FromSettings(e.conf, int(e.conf.Int("port")), e.certificates(), e.log)
@@ -76,18 +77,19 @@ func (g *membership) join() error {
 	return &config.Error{Where: e.conf.Source("group"), Setting: "group", Err: err}
 }
 
-// serves tells whether items are served here.
-func (g *membership) serves() bool { return g.own.Load() && g.Leased() }
+// serves reports whether this server is the primary and holds the lease.
+func (g *membership) serves() bool { return g.isPrimary.Load() && g.Leased() }
 
 // Lease implements member.Server.
 func (g *membership) Lease(until time.Time) {
 	g.Grant(until)
-	g.e.store.HoldExpiryFrom(g.Wall(until).UnixMilli()) // another primary may decide from then on what expires
+	g.e.store.HoldExpiryFrom(g.Wall(until).UnixMilli()) // after that, another primary may decide what expires
 	g.RecheckReplies()
 }
 
-// change does what a change of roles takes, behind the one before. The caller does not wait for it: a link may take a while to end.
-func (g *membership) change(f func()) {
+// changeRole runs a role change after the previous one. It does not wait, because closing a replication link takes
+// time.
+func (g *membership) changeRole(f func()) {
 	before, done := g.changed, make(chan struct{})
 	g.changed = done
 	engine.Go("role in the group", g.e.log, func() {
@@ -100,7 +102,7 @@ func (g *membership) change(f func()) {
 	})
 }
 
-// start runs a client's order in the background. end waits for it, so it must return once the member is closed.
+// start runs an operator's command in the background. end waits for it, so it must return once the member is closed.
 func (g *membership) start(name string, f func()) {
 	g.tasks.Add(1)
 	engine.Go(name, g.e.log, func() {
@@ -111,22 +113,22 @@ func (g *membership) start(name string, f func()) {
 
 // Lead implements member.Server. The history branches here, so the other members continue with a partial resync.
 func (g *membership) Lead() {
-	g.change(func() {
-		if g.led.Store(true); !g.own.Load() { // a member that replaces another one after a takeover repeats the call
+	g.changeRole(func() {
+		if g.led.Store(true); !g.isPrimary.Load() { // a member that replaces another one after a takeover repeats the call
 			g.e.replicas.promote()
 		}
 		g.faults.clear()
 		g.acksRequested.Store(0) // a full sync may have lowered the offset
 		g.freeze(changelog.Following|changelog.HandingOver, false)
 		g.e.replicas.open()
-		g.own.Store(true)
+		g.isPrimary.Store(true)
 	})
 }
 
 // Follow implements member.Server.
 func (g *membership) Follow(host string, port int) {
 	g.demote()
-	g.change(func() {
+	g.changeRole(func() {
 		g.demote() // a Lead may still have been pending
 		g.freeze(changelog.Following, true)
 		g.e.replicas.close()
@@ -136,7 +138,7 @@ func (g *membership) Follow(host string, port int) {
 
 // demote stops serving items. Clients of a former primary have to look for the new one.
 func (g *membership) demote() {
-	if s := g.e.server.Load(); g.own.Swap(false) && s != nil {
+	if s := g.e.server.Load(); g.isPrimary.Swap(false) && s != nil {
 		s.Conns(func(conn *engine.Conn) bool {
 			if client, ok := conn.Session().(*session); !ok || !client.operator.Load() {
 				conn.Kill(notServed)
@@ -156,7 +158,8 @@ func (g *membership) Place() member.Place {
 	return p
 }
 
-// position is that of the change log. known is false during a full sync, and for the id that a new process starts with.
+// position returns the change log's history and offset. known is false during a full sync, and for the replication ID
+// that a new process starts with.
 func (g *membership) position() (h changelog.History, offset uint64, known bool) {
 	h, offset = logPosition(g.e.replicas.log)
 	return h, offset, g.on && h.ID != "" && (h.Foreign || g.led.Load())
@@ -173,7 +176,7 @@ func (g *membership) Position() (p group.Position, durable bool) {
 	return p, false
 }
 
-// NotReady returns why the server does not do its part in its group; "" if it does, or has no group.
+// NotReady returns the reason why the server is not a working member of its group; "" if it is, or has no group.
 func (e *Engine) NotReady() string {
 	if s := e.group.Status(); e.group.on && s.Code != member.StatusOK {
 		return s.String()
@@ -184,7 +187,8 @@ func (e *Engine) NotReady() string {
 // HasData implements member.Server.
 func (g *membership) HasData() bool { return g.e.store.Len(0) > 0 }
 
-// announce keeps the list of nodes for clients that discover them at the primary, unless the settings or a client have given another one.
+// announce publishes the primary's address for auto discovery, unless the settings or a client have set another node
+// list.
 func (g *membership) announce(a member.Agreement) {
 	_, s := a.Group("")
 	p := s.Find(s.Primary)
@@ -201,11 +205,12 @@ func (g *membership) announce(a member.Agreement) {
 	g.e.cluster.lead(p.Host+"|"+ip+"|"+strconv.Itoa(p.Port), s.Term)
 }
 
-// notServed is why a connection ends that asks for items at the wrong member.
+// notServed is the reason for closing a connection that requests items from a replica.
 const notServed = "another server is the primary of the group"
 
-// mayServe tells whether the request may look at the store: not yet while that is held. For items it never may at a member of a group that is not the primary: such a client is sent
-// away, whatever it speaks.
+// mayServe reports whether the request may access the store now. It suspends the client while the store is held
+// exclusively, or during a handover. A client that requests items from a server without the lease gets an error and is
+// disconnected.
 func (x *call) mayServe(items bool) bool {
 	g := &x.e.group
 	if items && g.pause.on.Load() {
@@ -219,7 +224,7 @@ func (x *call) mayServe(items bool) bool {
 	}
 	if items && (g.on && !g.serves() || g.expired()) {
 		text := "this server is not the primary of its group"
-		if at := *g.primary.Load(); at != "" && !g.own.Load() {
+		if at := *g.primary.Load(); at != "" && !g.isPrimary.Load() {
 			text += ": that is " + at
 		}
 		x.notServed(text)
@@ -242,7 +247,8 @@ func (x *call) notServed(text string) {
 	}
 }
 
-// outlived tells whether the replies may not be true any more: the process has stood still since the requests came, and another server may be the primary by now.
+// outlived reports whether the lease expired while the batch ran, for example in a paused process. Its replies may then
+// be stale, because another server may be the primary.
 func (x *call) outlived() bool {
 	served := x.served
 	x.served = false

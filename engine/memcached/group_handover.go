@@ -11,8 +11,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine/changelog"
 )
 
-// handoverPatience is how long clients wait at most for a replica to catch up.
-const handoverPatience = 3 * time.Second
+// handoverTimeout is the longest that clients wait for a replica to catch up.
+const handoverTimeout = 3 * time.Second
 
 // HandOver implements member.Server. It pauses clients instead of holding the store, on whose lock background tasks
 // and the event loops that serve UDP would block for as long as the network takes.
@@ -21,7 +21,7 @@ func (g *membership) HandOver(to string) error {
 	if m == nil {
 		return engine.ErrStopped
 	}
-	return g.whilePaused(func() error { return m.HandOver(to, handoverPatience) })
+	return g.whilePaused(func() error { return m.HandOver(to, handoverTimeout) })
 }
 
 // whilePaused runs a handover while nothing changes the items or the change log. After a successful one they stay

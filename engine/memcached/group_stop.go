@@ -1,4 +1,4 @@
-// The orderly stop of a group's member, and the position that a memory file keeps for the next start.
+// Graceful shutdown of a group member, and the replication position that a memory file keeps for the next start.
 
 package memcached
 
@@ -20,7 +20,7 @@ func (e *Engine) PrepareStop(string) error {
 	if !m.AwaitSuccessor(time.Duration(e.conf.Int("shutdown-timeout")) * time.Second) {
 		return nil
 	}
-	m.StopsIn(2 * handoverPatience)
+	m.StopsIn(2 * handoverTimeout)
 	if err := e.group.HandOver(""); err != nil {
 		e.log.Warn("stopping without a handover: no replica took over", "reason", err)
 	} else {
@@ -29,7 +29,7 @@ func (e *Engine) PrepareStop(string) error {
 	return nil
 }
 
-// askStop is a client's wish to stop the server. It hands over first, as a signal does.
+// askStop handles a client's shutdown request. Like a signal, it hands over the primary role first.
 func (e *Engine) askStop(why string) {
 	server := e.server.Load()
 	switch {
@@ -44,7 +44,7 @@ func (e *Engine) askStop(why string) {
 	}
 }
 
-// end leaves the group, and returns when the server's role does not change any more. No client is served any more.
+// end leaves the group and waits for pending role changes. Clients are no longer served.
 func (g *membership) end() {
 	if g.on {
 		g.freeze(changelog.Stopping, true)

@@ -45,7 +45,7 @@ func (g *membership) Need(replicas []string) { g.barrier.Require(replicas) }
 func (g *membership) Synchronous() bool { return g.on && g.durability.Int() != 0 }
 
 // Acknowledged implements barrier.Primary.
-func (g *membership) Acknowledged(replica string) uint64 { return g.e.replicas.has(replica) }
+func (g *membership) Acknowledged(replica string) uint64 { return g.e.replicas.ackedOffset(replica) }
 
 // RecheckReplies implements barrier.Primary.
 func (g *membership) RecheckReplies() {

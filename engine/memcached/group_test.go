@@ -261,7 +261,7 @@ func TestNoPositionDuringAFullSync(t *testing.T) {
 	a.set("k")
 	b.follow(a)
 	socket := b.fakePrimary()
-	conn := greeted(t, socket)
+	conn := acceptReplica(t, socket)
 	say(t, conn, "+FULLRESYNC "+fakeID+" 500\r\n$EOF:"+fakeMark+"\r\n"+itemRecordOf("x", "1")+itemRecordOf("y", "2")+itemRecordOf("z", "3"))
 	await(t, "a part has arrived", func() bool { return b.e.store.Len(0) == 2 })
 	if p := b.e.group.Place(); p.History != "" || p.Offset != 0 || p.Follows {
@@ -318,7 +318,7 @@ func TestUnknownRecordIsNeverAcknowledged(t *testing.T) {
 	for _, record := range [][]string{{"rename", "a", "b"}, {"compact"}} {
 		n := newNode(t)
 		socket := n.fakePrimary()
-		conn := greeted(t, socket)
+		conn := acceptReplica(t, socket)
 		good := itemRecordOf("a", "1")
 		say(t, conn, "+FULLRESYNC "+fakeID+" 0\r\n$EOF:"+fakeMark+"\r\n"+fakeMark+good+string(changelog.AppendText(nil, record...))+good)
 		_, _ = io.Copy(io.Discard, conn) // until the replica ends the link, perhaps with a reset
@@ -326,7 +326,7 @@ func TestUnknownRecordIsNeverAcknowledged(t *testing.T) {
 		if p := n.e.group.Place(); p.Follows || p.Offset != uint64(len(good)) {
 			t.Errorf("%+v", p)
 		}
-		say(t, greeted(t, socket), "+FULLRESYNC "+fakeID+" 900\r\n$EOF:"+fakeMark+"\r\n"+fakeMark)
+		say(t, acceptReplica(t, socket), "+FULLRESYNC "+fakeID+" 900\r\n$EOF:"+fakeMark+"\r\n"+fakeMark)
 		await(t, "a full sync has repaired it", func() bool { p := n.e.group.Place(); return p.Follows && p.Offset == 900 })
 	}
 }
@@ -402,7 +402,7 @@ func TestRepliesWaitForTheShortLeaseAndEndWithTheRole(t *testing.T) {
 	if got := a.e.group.Reach(1); got != engine.Shut {
 		t.Errorf("without the short lease: %v", got)
 	}
-	a.e.group.own.Store(false)
+	a.e.group.isPrimary.Store(false)
 	if got := a.e.group.Reach(1); got != engine.Never {
 		t.Errorf("after a demotion: %v", got)
 	}

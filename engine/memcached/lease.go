@@ -1,4 +1,4 @@
-// The lease of a server that `cachesrv service` runs: when it ends, a standby on another host may take over.
+// The lease of a node of `cachesrv service`. When it expires, a standby on another host may be promoted.
 
 package memcached
 
@@ -8,19 +8,19 @@ import (
 	"github.com/cachesrv/cachesrv/engine/lease"
 )
 
-// followLeaseFile has the server serve items only as long as the file says; "": always.
+// followLeaseFile makes the server serve items only while the lease in a file is valid; "" removes the restriction.
 func (g *membership) followLeaseFile(path string) {
 	if g.on {
-		return // a group's members decide
+		return // a group grants its own leases
 	}
 	if path == "" {
-		g.bounded.Store(false)
+		g.hasLeaseFile.Store(false)
 		g.RenewBy(nil)
 		return
 	}
 	g.RenewBy(func() time.Duration { return lease.Read(path) })
-	g.bounded.Store(true)
+	g.hasLeaseFile.Store(true)
 }
 
-// expired reports that the server has a lease file, and no lease.
-func (g *membership) expired() bool { return g.bounded.Load() && !g.Leased() }
+// expired reports whether the server has a lease file whose lease is not valid.
+func (g *membership) expired() bool { return g.hasLeaseFile.Load() && !g.Leased() }

@@ -1,4 +1,4 @@
-// listeners: the protocol that only one address speaks, as -l proto[ascii]:127.0.0.1 says.
+// Listeners that are restricted to one protocol, as with -l proto[ascii]:127.0.0.1.
 
 package memcached
 
@@ -13,12 +13,12 @@ import (
 
 // listener is an entry of bind that names a protocol.
 type listener struct {
-	ip     net.IP // nil: any, or a name
+	ip     net.IP // nil for a wildcard address or a host name
 	port   int
 	speaks protocols
 }
 
-// newListeners reads bind. What is wrong with an entry is told by whoever opens it.
+// newListeners parses bind. It skips invalid entries, which are reported when the sockets are opened.
 func newListeners(conf *config.Settings) (list []listener) {
 	for _, word := range strings.Fields(conf.Get("bind")) {
 		protocol, word, err := config.CutProtocol(strings.TrimPrefix(word, "notls:"))
@@ -42,7 +42,7 @@ func newListeners(conf *config.Settings) (list []listener) {
 	return list
 }
 
-// speaks is what a setting's word for protocols stands for.
+// speaks returns the protocols that a setting's value allows.
 func speaks(protocol string) protocols {
 	switch protocol {
 	case "ascii":
@@ -53,8 +53,8 @@ func speaks(protocol string) protocols {
 	return speakText | speakBinary
 }
 
-// spokenBy is what a connection may speak, by the address that it came to. Where clients must authenticate, an address does not let them get around it.
-// Connections from inside the process speak text: with SASL as well, whose users log in there by the text protocol's token.
+// spokenBy returns the protocols that a connection may use, by its local address. A listener's protocol cannot bypass
+// authentication. In-process connections use the text protocol, and its token authentication even if SASL is on.
 func (e *Engine) spokenBy(c *engine.Conn) protocols {
 	if c.Inside() {
 		return speakText

@@ -1,12 +1,11 @@
-// The part of -m that is kept for the process itself.
+// The share of -m that is reserved for the process itself.
 
 package memcached
 
-// A part of -m is kept for what the process needs beside its items: code and heap (ownBase), and the half-empty and free
-// pages that grow with the limit. The original needs less of that. So a server takes about as much memory in all as the
-// original does.
+// Part of -m is reserved for overhead: code and heap (ownBase), and partly used or free pages, which grow with the
+// limit. memcached has less overhead, so the reserve keeps total memory use about equal to memcached's.
 const (
-	ownShare     = 6 // never more than this part of the limit
+	ownShare     = 6 // the reserve is at most the limit divided by this
 	ownBase      = 11 << 20
 	ownPageShare = 32
 	ownMost      = 20 << 20
@@ -17,7 +16,7 @@ func ownMemory(limit int64) int64 {
 	return min(limit/ownShare, ownBase+limit/ownPageShare, ownMost)
 }
 
-// followLimit leaves the rest to the items, also when the limit changes.
+// followLimit charges the reserve against the memory limit, and adjusts it when the limit changes.
 func (e *Engine) followLimit() {
 	counted := ownMemory(e.store.MaxMemory())
 	e.store.AddForeign(counted)

@@ -1,4 +1,4 @@
-// replica: this server's part as the replica of another one.
+// The replica's side of replication: the link to the primary, and applying its stream.
 
 package memcached
 
@@ -23,10 +23,12 @@ import (
 	"github.com/cachesrv/cachesrv/engine/psync"
 )
 
-// replica keeps the items of a primary warm. Clients go to the primary; when that is gone they come here, and the first change that one of them makes ends the replica's part: the items
-// are this server's from then on. So nobody has to be told, and a primary that comes back empty takes nothing away. In a group the members decide instead, and clients change nothing here.
+// replica keeps a copy of a primary's items. Outside a group, failover needs no coordination: when the primary is
+// unreachable, the first client write to this server ends replication, so a primary that restarts empty erases nothing.
+// In a group, the members elect the primary and clients cannot write to a replica.
 //
-// It is the store's journal, since it wants to know of such changes; those of the primary are not recorded. One goroutine, run, does all the rest.
+// The replica is the store's journal in order to detect client writes; replicated changes are not recorded. Everything
+// else runs on the goroutine of run.
 type replica struct {
 	e       *Engine
 	primary string
@@ -34,33 +36,34 @@ type replica struct {
 	stop    context.CancelFunc
 	ended   chan struct{}
 
-	up    atomic.Bool   // changes come
-	alone atomic.Bool   // the primary's items are here, and it is gone
-	taken chan struct{} // gets a word when a client has changed something since
+	up          atomic.Bool   // the link is up
+	primaryLost atomic.Bool   // a full sync has completed, and the link is down
+	clientWrote chan struct{} // signaled by a client write while primaryLost is set
 
-	// log has the primary's stream at the primary's offsets, and so the position of the items. In a group it is the
-	// server's own change log, with a backlog. Elsewhere clients may change items, so the position ends with the link.
+	// log holds the primary's stream at the primary's offsets, and so the replication position. In a group it is the
+	// server's own change log, with a backlog. Elsewhere clients may write, so the position is dropped with the
+	// replica.
 	log     *changelog.Log
 	sending chan struct{} // holds a token while an acknowledgement is sent; no mutex, because that waits for the network
 
-	x     *call  // does what the stream says
-	forks []fork // that the stream has not reached yet
-	warm  bool   // all items have come once
-	old   bool   // the items are from before those that come now
-	told  string
-	asked bool // to say how far it is
+	x            *call  // applies the stream's commands
+	forks        []fork // that the stream has not reached yet
+	synced       bool   // a full sync has completed
+	staleItems   bool   // the items predate the running full sync
+	lastError    string
+	ackRequested bool // the primary has sent REPLCONF GETACK
 }
 
-// follow begins to follow a primary. The server follows nobody yet.
+// follow starts replicating from a primary. The server must not be a replica already.
 func (e *Engine) follow(host, port string, grouped bool) {
-	r := &replica{e: e, primary: net.JoinHostPort(host, port), grouped: grouped, ended: make(chan struct{}), taken: make(chan struct{}, 1)}
+	r := &replica{e: e, primary: net.JoinHostPort(host, port), grouped: grouped, ended: make(chan struct{}), clientWrote: make(chan struct{}, 1)}
 	r.x, r.sending = &call{e: e, tally: &tally{}, tx: e.store.NewTx()}, make(chan struct{}, 1)
 	if e.group.on {
 		r.log = e.replicas.log
 		r.log.SetBacklog(e.replicas.backlog())
 	} else {
 		r.log = changelog.New()
-		_ = r.forget() // a new log has no readers
+		_ = r.resetPosition() // a new log has no readers
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	r.stop = cancel
@@ -68,7 +71,7 @@ func (e *Engine) follow(host, port string, grouped bool) {
 	engine.Go("replica of "+r.primary, e.log, func() { r.run(ctx) })
 }
 
-// Load implements engine.Engine: there is nothing on the disk, but perhaps a primary to follow, or a group that will say.
+// Load implements engine.Engine. There is no file to load, but the server may join a group or start replicating.
 func (e *Engine) Load(done func(error)) {
 	if e.group.on {
 		done(e.group.join())
@@ -80,7 +83,7 @@ func (e *Engine) Load(done func(error)) {
 	done(nil)
 }
 
-// close ends the replica's part, and returns when nothing of the stream is done any more.
+// close stops replication, and waits until the stream is no longer being applied.
 func (r *replica) close() {
 	if r != nil {
 		r.stop()
@@ -88,7 +91,7 @@ func (r *replica) close() {
 	}
 }
 
-// follows tells that the items are still another server's.
+// follows reports whether the server is still a replica.
 func (r *replica) follows() bool {
 	if r == nil {
 		return false
@@ -101,13 +104,13 @@ func (r *replica) follows() bool {
 	}
 }
 
-// Command implements core.Journal: a client has changed something.
+// Command implements core.Journal: a client has written.
 func (r *replica) Command(_ int, words [][]byte) {
-	if !r.alone.Load() || string(words[0]) == string(wordVersion) {
+	if !r.primaryLost.Load() || string(words[0]) == string(wordVersion) {
 		return
 	}
 	select {
-	case r.taken <- struct{}{}:
+	case r.clientWrote <- struct{}{}:
 	default:
 	}
 }
@@ -115,14 +118,14 @@ func (r *replica) Command(_ int, words [][]byte) {
 // Removed implements core.Journal.
 func (r *replica) Removed(int, []byte, core.RemoveReason) {}
 
-// position is where the items are in the stream. The id is empty if they belong to no history.
+// position returns the replication ID and offset of the items. The ID is empty if they belong to no history.
 func (r *replica) position() changelog.Stretch {
 	h, end := logPosition(r.log)
 	return changelog.Stretch{ID: h.ID, End: end}
 }
 
-// forget gives the position up.
-func (r *replica) forget() error { return r.log.Adopt(changelog.History{}, 0, -1) }
+// resetPosition discards the replication ID and offset.
+func (r *replica) resetPosition() error { return r.log.Adopt(changelog.History{}, 0, -1) }
 
 // The delay before a retry doubles from the first to the longest. It starts low because the replies of a new primary
 // wait for its replicas. A retry after a fault may cost a full sync or a large file, so it backs off further.
@@ -132,11 +135,11 @@ const (
 	faultsForgottenAfter               = time.Minute // of a working link
 )
 
-// run follows the primary until clients need this server, or it stops.
+// run replicates, with reconnects, until clients take over or the replica is closed.
 func (r *replica) run(ctx context.Context) {
 	defer close(r.ended)
 	if !r.e.group.on { // a member's items stay frozen between links too
-		r.e.holdItems(true) // the stream says what goes
+		r.e.holdItems(true) // only the primary expires items
 		defer r.e.holdItems(false)
 		r.e.store.SetJournal(r)
 		defer r.e.store.SetJournal(nil)
@@ -144,7 +147,7 @@ func (r *replica) run(ctx context.Context) {
 	retry, faultRetry := firstRetry, firstFaultRetry
 	for ctx.Err() == nil {
 		began := time.Now()
-		err := r.once(ctx)
+		err := r.runLink(ctx)
 		if r.up.Swap(false) {
 			if time.Since(began) > longestRetry {
 				retry = firstRetry
@@ -157,36 +160,36 @@ func (r *replica) run(ctx context.Context) {
 		retry = min(2*retry, longestRetry)
 		if errors.Is(err, errFault) {
 			delay, faultRetry = faultRetry, min(2*faultRetry, longestFaultRetry)
-		} else if text := err.Error(); text != r.told && ctx.Err() == nil {
-			r.told = text
+		} else if text := err.Error(); text != r.lastError && ctx.Err() == nil {
+			r.lastError = text
 			r.e.log.Warn("replication link to the primary is down, retrying", "primary", r.primary, "error", err)
 		}
-		r.alone.Store(r.warm && !r.grouped)
+		r.primaryLost.Store(r.synced && !r.grouped)
 		select {
 		case <-ctx.Done():
 		case <-time.After(delay/2 + rand.N(delay)):
-		case <-r.taken:
+		case <-r.clientWrote:
 			r.e.log.Warn("the primary is unreachable and clients are writing to this server: replication stopped", "primary", r.primary)
 			r.stop()
 		}
 	}
 }
 
-var errEmpty = errors.New("the primary restarted empty: the local items are kept until it has items")
+var errPrimaryEmpty = errors.New("the primary restarted empty: the local items are kept until it has items")
 
-var errTaken = errors.New("clients wrote to this server before the primary returned")
+var errClientsWrote = errors.New("clients wrote to this server before the primary returned")
 
-// once follows the primary for as long as the connection lasts.
-func (r *replica) once(ctx context.Context) error {
+// runLink connects to the primary and replicates until the connection fails.
+func (r *replica) runLink(ctx context.Context) error {
 	conf := r.e.conf
-	patience := func() time.Duration { return time.Duration(conf.Int("repl-timeout")) * time.Second }
-	link, err := r.connect(ctx, patience())
+	timeout := func() time.Duration { return time.Duration(conf.Int("repl-timeout")) * time.Second }
+	link, err := r.connect(ctx, timeout())
 	if err != nil {
 		return err
 	}
 	defer link.Close()
 	defer context.AfterFunc(ctx, func() { link.Close() })()
-	conn := psync.New(link, patience)
+	conn := psync.New(link, timeout)
 	at := r.position()
 	hello := psync.Hello{User: conf.Get("masteruser"), Password: conf.Get("masterauth"), Alternate: conf.Get("masterauth-alternate"), Port: int(conf.Int("port")), ID: at.ID, Offset: at.End}
 	var history lineage
@@ -201,29 +204,29 @@ func (r *replica) once(ctx context.Context) error {
 		}
 	}
 	if m := r.e.group.Present(); m != nil {
-		hello.Address, hello.Port = m.Host(), m.Port() // by which the group knows this server
+		hello.Address, hello.Port = m.Host(), m.Port() // the address by which the group knows this server
 	}
 	answer, err := conn.Greet(&hello)
 	if err != nil {
 		return err
 	}
-	if len(r.taken) > 0 { // run reads it
-		return errTaken
+	if len(r.clientWrote) > 0 { // run reads it
+		return errClientsWrote
 	}
 	history = history.at(cmp.Or(answer.ID, at.ID), answer.Offset)
 	if r.forks = nil; !answer.Full {
 		r.forks = history.forksAfter(at)
 		r.commit(nil)
-	} else if err := r.copy(ctx, conn, history); err != nil {
+	} else if err := r.fullSync(ctx, conn, history); err != nil {
 		return err
 	}
-	r.alone.Store(false)
+	r.primaryLost.Store(false)
 	select {
-	case <-r.taken: // while the primary's items came, which count; left there it would end the replica's part when the link breaks next
+	case <-r.clientWrote: // the full sync has overwritten that write; a stale signal would end replication at the next disconnect
 	default:
 	}
 	r.up.Store(true)
-	r.told = ""
+	r.lastError = ""
 	r.e.log.Info("replication link to the primary is up", "primary", r.primary, "full sync completed", answer.Full, "items", r.e.store.Len(0))
 	done := make(chan struct{})
 	defer close(done)
@@ -231,9 +234,9 @@ func (r *replica) once(ctx context.Context) error {
 	return r.apply(conn, true)
 }
 
-// connect reaches the primary, by TLS if the settings say so.
-func (r *replica) connect(ctx context.Context, patience time.Duration) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// connect dials the primary, with TLS if tls-replication is set.
+func (r *replica) connect(ctx context.Context, timeout time.Duration) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	conn, err := r.e.server.Load().System().Dial(ctx, r.e.conf.Get("bind-source-addr"), r.primary)
 	if err != nil || !r.e.conf.Bool("tls-replication") {
@@ -252,13 +255,14 @@ func (r *replica) connect(ctx context.Context, patience time.Duration) (net.Conn
 	return secure, nil
 }
 
-// certificates are the files of TLS, for links to other servers.
+// certificates returns the TLS files for connections to other servers.
 func (e *Engine) certificates() certs.Files {
 	return certs.Files{Cert: e.conf.Get("ssl-chain-cert"), Key: e.conf.Get("ssl-key"), CA: e.conf.Get("ssl-ca-cert")}
 }
 
-// copy takes all items of the primary. What is here goes when the first one comes: a primary that was started anew has none, and takes nothing away.
-func (r *replica) copy(ctx context.Context, conn *psync.Conn, history lineage) error {
+// fullSync replaces the items with the primary's. The old ones are kept until the first new one arrives, so that a
+// primary that has restarted empty erases nothing.
+func (r *replica) fullSync(ctx context.Context, conn *psync.Conn, history lineage) error {
 	transfer, err := conn.Transfer()
 	if err != nil {
 		return err
@@ -269,25 +273,25 @@ func (r *replica) copy(ctx context.Context, conn *psync.Conn, history lineage) e
 		}
 	}
 	sameID := r.position().ID == history[0].ID
-	r.old = r.e.store.Len(0) > 0
-	defer func() { r.old = false }()
-	if r.e.group.on || !r.old || sameID { // a group may have chosen a primary without items
+	r.staleItems = r.e.store.Len(0) > 0
+	defer func() { r.staleItems = false }()
+	if r.e.group.on || !r.staleItems || sameID { // a group may have elected an empty primary
 		if err := r.discard(); err != nil {
 			return err
 		}
 	}
 	if err := r.apply(transfer, false); !errors.Is(err, io.EOF) {
-		return errors.Join(err, r.forget())
+		return errors.Join(err, r.resetPosition())
 	}
-	if r.old && !r.grouped {
-		return errEmpty
+	if r.staleItems && !r.grouped {
+		return errPrimaryEmpty
 	}
-	if r.old {
+	if r.staleItems {
 		if err := r.discard(); err != nil {
 			return err
 		}
 	}
-	r.warm = true
+	r.synced = true
 	if err := r.log.Adopt(changelog.History{ID: history[0].ID, Was: history[1:], Foreign: true}, history[0].End, -1); err != nil {
 		return err
 	}
@@ -295,9 +299,10 @@ func (r *replica) copy(ctx context.Context, conn *psync.Conn, history lineage) e
 	return nil
 }
 
-// discard removes all items for a full sync. The position goes first, so that it never claims more than there is.
+// discard removes all items for a full sync. It resets the position first, so that the position never claims missing
+// data.
 func (r *replica) discard() error {
-	if err := r.forget(); err != nil {
+	if err := r.resetPosition(); err != nil {
 		return err
 	}
 	r.x.tx.Enter()
@@ -306,11 +311,11 @@ func (r *replica) discard() error {
 	return nil
 }
 
-// acknowledge tells the primary once a second that somebody is here, and how far.
+// acknowledge sends the replication offset to the primary once a second.
 func (r *replica) acknowledge(conn *psync.Conn, done <-chan struct{}) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
-	for r.sayOffset(conn) == nil {
+	for r.sendAck(conn) == nil {
 		select {
 		case <-tick.C:
 		case <-done:
@@ -319,7 +324,7 @@ func (r *replica) acknowledge(conn *psync.Conn, done <-chan struct{}) {
 	}
 }
 
-func (r *replica) sayOffset(to io.Writer) error {
+func (r *replica) sendAck(to io.Writer) error {
 	r.sending <- struct{}{}
 	defer func() { <-r.sending }()
 	has := strconv.AppendUint(nil, r.log.End(), 10)
@@ -329,7 +334,8 @@ func (r *replica) sayOffset(to io.Writer) error {
 
 const readAtOnce = 64 << 10
 
-// apply does what comes until there is no more. count: it is the stream of changes, whose bytes count.
+// apply applies records until the reader fails. count is true for the replication stream, whose bytes advance the
+// offset, and false for a full sync.
 func (r *replica) apply(in io.Reader, count bool) error {
 	r.x.tx.Cause = core.CauseLoad
 	if count {
@@ -338,20 +344,20 @@ func (r *replica) apply(in io.Reader, count bool) error {
 	buf := make([]byte, 0, readAtOnce)
 	for {
 		switch n := len(buf); {
-		case n == 0 && cap(buf) > 16*readAtOnce: // a long item has passed
+		case n == 0 && cap(buf) > 16*readAtOnce: // shrink after a large item
 			buf = make([]byte, 0, readAtOnce)
 		case n == cap(buf):
 			buf = append(make([]byte, 0, 2*n), buf...)
 		}
 		n, err := in.Read(buf[len(buf):cap(buf)])
 		buf = buf[:len(buf)+n]
-		done, wrong := r.applyAll(buf, count)
-		if wrong != nil {
-			return r.cannotApply(wrong)
+		done, applyErr := r.applyAll(buf, count)
+		if applyErr != nil {
+			return r.cannotApply(applyErr)
 		}
-		if to, ok := in.(io.Writer); ok && r.asked {
-			r.asked = false
-			err = errors.Join(err, r.sayOffset(to))
+		if to, ok := in.(io.Writer); ok && r.ackRequested {
+			r.ackRequested = false
+			err = errors.Join(err, r.sendAck(to))
 		}
 		buf = buf[:copy(buf, buf[done:])]
 		if err != nil {
@@ -369,7 +375,7 @@ func (r *replica) applyAll(buf []byte, count bool) (int, error) {
 	for {
 		words, used, err := changelog.CutCommand(buf[done:], list[:0])
 		if err == nil && len(words) > 0 && used > 0 {
-			err = r.do(words)
+			err = r.applyRecord(words)
 		}
 		if err != nil || used == 0 {
 			if count && done > 0 {
@@ -403,20 +409,20 @@ func (r *replica) commit(records []byte) {
 	}
 }
 
-// do does one change of the stream. The words are those of journal.go.
-func (r *replica) do(words [][]byte) error {
+// applyRecord applies one record in the format of journal.go.
+func (r *replica) applyRecord(words [][]byte) error {
 	x, tx := r.x, r.x.tx
 	if string(words[0]) == string(wordFlush) {
-		return r.flushed(words[1:])
+		return r.applyFlush(words[1:])
 	}
 	if len(words) == 1 {
 		if string(words[0]) != "PING" {
-			return fmt.Errorf("%w: %.20q", errStrange, words[0])
+			return fmt.Errorf("%w: %.20q", errUnknownRecord, words[0])
 		}
 		return nil
 	}
 	if string(words[0]) == string(wordReplconf) {
-		r.asked = true
+		r.ackRequested = true
 		return nil
 	}
 	x.key = r.e.store.Key(words[1])
@@ -426,7 +432,7 @@ func (r *replica) do(words [][]byte) error {
 	switch {
 	case word == "item" && len(rest) == 5:
 		digits, x.body = rest[:4], rest[4]
-		if r.old {
+		if r.staleItems {
 			r.flush()
 		}
 		x.makeRoom()
@@ -437,12 +443,12 @@ func (r *replica) do(words [][]byte) error {
 	case word == "SELECT":
 		return nil // there is one database
 	default:
-		return fmt.Errorf("%w: %.20q", errStrange, word)
+		return fmt.Errorf("%w: %.20q", errUnknownRecord, word)
 	}
 	for i, text := range digits {
 		n, ok := parseU64(text)
 		if !ok {
-			return fmt.Errorf("%w: %.20q as a number", errStrange, text)
+			return fmt.Errorf("%w: %.20q as a number", errUnknownRecord, text)
 		}
 		numbers[i] = n
 	}
@@ -483,22 +489,22 @@ func (r *replica) noRoom() error {
 	return nil
 }
 
-// flushed does a flush_all: at once, or at a moment that is kept for the case that this server takes over.
-func (r *replica) flushed(rest [][]byte) error {
+// applyFlush applies a flush_all. A delayed one is only remembered, in case this server is promoted.
+func (r *replica) applyFlush(rest [][]byte) error {
 	at := uint64(0)
 	if len(rest) == 0 {
 		r.flush()
 	} else if n, ok := parseU64(rest[0]); ok {
 		at = n
 	} else {
-		return fmt.Errorf("%w: %.20q as a timestamp", errStrange, rest[0])
+		return fmt.Errorf("%w: %.20q as a timestamp", errUnknownRecord, rest[0])
 	}
 	r.e.flusher.expect(int64(at))
 	return nil
 }
 
-// flush removes all items, inside of the store with nothing locked.
+// flush removes all items. The caller has entered the store and has no shard locked.
 func (r *replica) flush() {
-	r.old = false
+	r.staleItems = false
 	r.x.tx.Exclusive(func() { r.x.tx.Flush(-1, false) })
 }

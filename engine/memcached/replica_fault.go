@@ -9,8 +9,8 @@ import (
 )
 
 var (
-	errStrange = errors.New("the primary sent a record that this version does not support")
-	errNoRoom  = errors.New("an item from the primary does not fit. Give this server the primary's memory limit and item-size-max")
+	errUnknownRecord = errors.New("the primary sent a record that this version does not support")
+	errNoRoom        = errors.New("an item from the primary does not fit. Give this server the primary's memory limit and item-size-max")
 
 	// errFault ends a link for a reason that has been logged and that faults.reason returns.
 	errFault = errors.New("the replica has a fault")

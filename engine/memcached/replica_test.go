@@ -1,4 +1,4 @@
-// A replica whose primary goes and comes back.
+// Replication across the loss and return of the primary.
 
 package memcached
 
@@ -12,8 +12,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine/changelog"
 )
 
-// greeted accepts a replica, and has it wait for the answer to PSYNC.
-func greeted(t *testing.T, socket net.Listener) net.Conn {
+// acceptReplica accepts a replica and runs the handshake up to PSYNC, which it leaves unanswered.
+func acceptReplica(t *testing.T, socket net.Listener) net.Conn {
 	t.Helper()
 	conn, err := socket.Accept()
 	if err != nil {
@@ -50,7 +50,7 @@ func say(t *testing.T, conn net.Conn, text string) {
 	}
 }
 
-// TestClientsTakeOverBeforeThePrimaryIsBack: what a client changes while the primary is gone stays, also when the primary is just coming back.
+// Client writes during an outage of the primary are kept, even if the primary is just reconnecting.
 func TestClientsTakeOverBeforeThePrimaryIsBack(t *testing.T) {
 	r := newRig(t)
 	socket, err := net.Listen("tcp", "127.0.0.1:0")
@@ -64,7 +64,7 @@ func TestClientsTakeOverBeforeThePrimaryIsBack(t *testing.T) {
 
 	id, mark := strings.Repeat("1", 40), strings.Repeat("m", 40)
 	item := changelog.AppendCommand(nil, [][]byte{wordItem, []byte("k"), []byte("0"), []byte("0"), []byte("7"), []byte("0"), []byte("old")})
-	conn := greeted(t, socket)
+	conn := acceptReplica(t, socket)
 	say(t, conn, "+FULLRESYNC "+id+" 0\r\n$EOF:"+mark+"\r\n"+string(item)+mark)
 	for end := time.Now().Add(time.Minute); !replica.up.Load(); time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
@@ -73,7 +73,7 @@ func TestClientsTakeOverBeforeThePrimaryIsBack(t *testing.T) {
 	}
 	_ = conn.Close()
 
-	conn = greeted(t, socket)
+	conn = acceptReplica(t, socket)
 	c := r.client()
 	if got := c.send("set k 0 0 3\r\nnew\r\n"); got != "STORED\r\n" {
 		t.Fatalf("%q", got)
@@ -89,16 +89,16 @@ func TestClientsTakeOverBeforeThePrimaryIsBack(t *testing.T) {
 	}
 }
 
-// TestStatsWhileAReplicaComes: STATS runs in the store, which the first replica waits to have for itself.
-func TestStatsWhileAReplicaComes(t *testing.T) {
+// STATS runs inside the store, and must not deadlock with the first replica, which waits for the exclusive lock.
+func TestStatsWhileAReplicaConnects(t *testing.T) {
 	r := newRig(t)
 	replicas := &r.e.replicas
 	tx := r.store.NewTx()
 	tx.Enter()
 	joined := make(chan bool)
 	go func() { joined <- replicas.join(nil) }()
-	for replicas.feeding.TryLock() {
-		replicas.feeding.Unlock()
+	for replicas.journalMu.TryLock() {
+		replicas.journalMu.Unlock()
 		runtime.Gosched()
 	}
 	for replicas.connected() == 0 {
@@ -111,8 +111,8 @@ func TestStatsWhileAReplicaComes(t *testing.T) {
 	replicas.leave(nil)
 }
 
-// TestNoPrimaryOnTheWayToAnother: a server that is told to follow another primary says so at once, and never that it is one itself.
-func TestNoPrimaryOnTheWayToAnother(t *testing.T) {
+// A replica that switches primaries reports the new one at once, and never reports itself as a primary.
+func TestSwitchingPrimariesNeverReportsThePrimaryRole(t *testing.T) {
 	r := newRig(t)
 	until := func(what string, f func() bool) {
 		t.Helper()
@@ -132,20 +132,20 @@ func TestNoPrimaryOnTheWayToAnother(t *testing.T) {
 		_, orders[i], _ = net.SplitHostPort(socket.Addr().String())
 		said[i] = "role:slave\r\nmaster_host:127.0.0.1\r\nmaster_port:" + orders[i] + "\r\n"
 	}
-	r.e.turnTo("127.0.0.1", orders[0])
+	r.e.replicaOf("127.0.0.1", orders[0])
 	until("it follows", func() bool { return r.e.replica.Load().follows() })
 	first := r.e.replica.Load()
-	r.e.replicas.feeding.Lock() // its own replicas take a while to go
-	r.e.turnTo("127.0.0.1", orders[1])
+	r.e.replicas.journalMu.Lock() // delays the disconnection of its own replicas
+	r.e.replicaOf("127.0.0.1", orders[1])
 	until("the first link has ended", func() bool { return !first.follows() })
-	if got := r.e.standing(); !strings.HasPrefix(got, said[1]) {
+	if got := r.e.replicationInfo(); !strings.HasPrefix(got, said[1]) {
 		t.Errorf("on the way: %q", got)
 	}
-	r.e.replicas.feeding.Unlock()
+	r.e.replicas.journalMu.Unlock()
 	until("it follows the other one", func() bool { return r.e.replica.Load() != first })
-	if got := r.e.standing(); !strings.HasPrefix(got, said[1]) {
+	if got := r.e.replicationInfo(); !strings.HasPrefix(got, said[1]) {
 		t.Errorf("then: %q", got)
 	}
-	r.e.turnTo("", "")
-	until("it is a primary", func() bool { return strings.HasPrefix(r.e.standing(), "role:master\r\n") })
+	r.e.replicaOf("", "")
+	until("it is a primary", func() bool { return strings.HasPrefix(r.e.replicationInfo(), "role:master\r\n") })
 }

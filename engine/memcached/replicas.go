@@ -1,4 +1,4 @@
-// replicas: the servers that follow this one, so that they are warm when clients need them.
+// The primary's side of replication: full sync, partial resync and the replication stream.
 
 package memcached
 
@@ -19,34 +19,35 @@ import (
 	"github.com/cachesrv/cachesrv/engine/changelog"
 )
 
-// replicas belongs to the engine. The store feeds the change log only while there is a replica, or was one shortly before. Each replica has a goroutine, which sends it all items and then
-// their changes. In a group the log never has a gap: the store feeds it on the primary, and the link on a replica.
+// replicas manages this server's replicas, with one goroutine for each. The change log is the store's journal only
+// while a replica is connected, and for a while afterwards. In a group the log never has a gap: the store writes to it
+// on the primary, and the replication link on a replica.
 //
-// Locks: feeding, then the store, then mu or the change log's.
+// Lock order: journalMu, the store, then mu or the change log's lock.
 type replicas struct {
 	e    *Engine
 	log  *changelog.Log
 	stop chan struct{}
 	wait sync.WaitGroup
 
-	feeding sync.Mutex // held while the store begins or ends to tell of its changes, for which it waits for all requests
-	fed     bool       // it does; feeding guards it
+	journalMu  sync.Mutex // held while the journal is set or cleared, which waits for all running requests
+	journaling bool       // the change log is the store's journal; guarded by journalMu
 
-	mu     sync.Mutex // guards what follows, which requests ask for
-	count  int
-	rest   *time.Timer // ends that when nobody has come for a while
-	closed bool
-	acks   map[*engine.Conn]acknowledged // of those that are there
+	mu        sync.Mutex // guards the fields below, which requests read
+	count     int
+	idleTimer *time.Timer // stops journaling after a period without replicas
+	closed    bool
+	acks      map[*engine.Conn]replicaAck // of the connected replicas
 }
 
-// acknowledged is how far a replica says it is, which its group knows by a name.
-type acknowledged struct {
+// replicaAck is the offset that a replica has acknowledged, with the name by which its group knows it.
+type replicaAck struct {
 	name string
 	pos  uint64
 }
 
-// has is how far the replica of a name is, 0 without one.
-func (r *replicas) has(name string) (pos uint64) {
+// ackedOffset returns the offset that a replica has acknowledged, 0 if it is not connected.
+func (r *replicas) ackedOffset(name string) (pos uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, a := range r.acks {
@@ -57,70 +58,70 @@ func (r *replicas) has(name string) (pos uint64) {
 	return pos
 }
 
-// acknowledge takes note of what a replica says.
+// acknowledge records a REPLCONF ACK.
 func (r *replicas) acknowledge(conn *engine.Conn, name string, pos uint64) {
 	r.mu.Lock()
 	if _, there := r.acks[conn]; there {
-		r.acks[conn] = acknowledged{name, pos}
+		r.acks[conn] = replicaAck{name, pos}
 	}
 	r.mu.Unlock()
 	r.e.group.barrier.Update()
 }
 
 const (
-	keepFeeding = 10 * time.Minute // without replicas
-	sendAhead   = 1 << 20
-	signOfLife  = 10 * time.Second
+	journalRetention = 10 * time.Minute // how long journaling continues without replicas
+	sendAhead        = 1 << 20
+	pingInterval     = 10 * time.Second
 
-	// The latest changes are kept for a replica whose link was cut: a 20th of the limit of memory, within bounds. For one that is slower than the changes it may be
-	// heldFactor times as much; beyond that it gets all items again.
-	backlogPart               = 20
-	leastBacklog, mostBacklog = 1 << 20, 16 << 20
-	heldFactor                = 8
+	// The replication backlog is a 20th of the memory limit, within bounds. A connected replica may lag by maxLagFactor
+	// times as much; beyond that it needs a full sync.
+	backlogDivisor         = 20
+	minBacklog, maxBacklog = 1 << 20, 16 << 20
+	maxLagFactor           = 8
 )
 
 func (r *replicas) backlog() int64 {
 	limit := r.e.store.MaxMemory()
 	if limit == 0 {
-		return mostBacklog
+		return maxBacklog
 	}
-	return max(leastBacklog, min(limit/backlogPart, mostBacklog))
+	return max(minBacklog, min(limit/backlogDivisor, maxBacklog))
 }
 
 func (r *replicas) init(e *Engine) {
-	r.e, r.log, r.stop, r.acks = e, changelog.New(), make(chan struct{}), map[*engine.Conn]acknowledged{}
+	r.e, r.log, r.stop, r.acks = e, changelog.New(), make(chan struct{}), map[*engine.Conn]replicaAck{}
 }
 
-// join begins for one more replica; false: the server stops. The store must not be held.
+// join registers a replica, or returns false if replicas are not accepted. The store must not be held.
 func (r *replicas) join(conn *engine.Conn) bool {
-	r.feeding.Lock()
-	defer r.feeding.Unlock()
+	r.journalMu.Lock()
+	defer r.journalMu.Unlock()
 	if !r.enter(conn) {
 		return false
 	}
-	r.feed()
+	r.startJournal()
 	return true
 }
 
-// feed makes the change log the store's journal. feeding is held.
-func (r *replicas) feed() {
-	if !r.fed {
+// startJournal makes the change log the store's journal. journalMu is held.
+func (r *replicas) startJournal() {
+	if !r.journaling {
 		r.log.SetBacklog(r.backlog())
 		r.e.store.SetJournal(r.log)
-		r.fed = true
+		r.journaling = true
 	}
 }
 
 // promote branches the history for a member that becomes the primary of its group. Its link has ended.
 func (r *replicas) promote() {
-	r.feeding.Lock()
-	defer r.feeding.Unlock()
+	r.journalMu.Lock()
+	defer r.journalMu.Unlock()
 	if r.log.History().ID == "" { // an incomplete full sync continues no history
 		r.log.Interrupt()
 	} else {
 		r.log.Promote()
 	}
-	r.feed()
+	r.startJournal()
 }
 
 func (r *replicas) enter(conn *engine.Conn) bool {
@@ -130,15 +131,15 @@ func (r *replicas) enter(conn *engine.Conn) bool {
 		return false
 	}
 	r.count++
-	r.acks[conn] = acknowledged{}
+	r.acks[conn] = replicaAck{}
 	r.wait.Add(1)
-	if r.rest != nil {
-		r.rest.Stop()
+	if r.idleTimer != nil {
+		r.idleTimer.Stop()
 	}
 	return true
 }
 
-// connected is how many there are.
+// connected returns the number of connected replicas.
 func (r *replicas) connected() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -152,50 +153,50 @@ func (r *replicas) leave(conn *engine.Conn) {
 	defer r.mu.Unlock()
 	delete(r.acks, conn)
 	if r.count--; r.count == 0 && !r.closed && !r.e.group.on {
-		r.rest = time.AfterFunc(keepFeeding, func() { engine.Go("end of the change log", r.e.log, r.unfeed) })
+		r.idleTimer = time.AfterFunc(journalRetention, func() { engine.Go("end of the change log", r.e.log, r.stopJournalIfIdle) })
 	}
 }
 
-// unfeed lets the store forget its changes. A replica that comes later gets all items.
-func (r *replicas) unfeed() {
-	r.feeding.Lock()
-	defer r.feeding.Unlock()
-	if r.connected() == 0 { // nobody can join meanwhile
-		r.forget()
+// stopJournalIfIdle stops journaling unless a replica has connected. A later replica needs a full sync.
+func (r *replicas) stopJournalIfIdle() {
+	r.journalMu.Lock()
+	defer r.journalMu.Unlock()
+	if r.connected() == 0 { // journalMu keeps new replicas out
+		r.stopJournal()
 	}
 }
 
-// forget is unfeed with feeding held, and nobody there.
-func (r *replicas) forget() {
-	if !r.fed {
+// stopJournal detaches the change log from the store. journalMu is held, and no replica is connected.
+func (r *replicas) stopJournal() {
+	if !r.journaling {
 		return
 	}
 	r.e.store.SetJournal(nil)
-	if r.fed = false; r.e.group.on { // no client changes items any more, so the history stays true
+	if r.journaling = false; r.e.group.on { // clients no longer write here, so the history stays valid
 		return
 	}
 	r.log.SetBacklog(0)
 	r.log.Interrupt()
 }
 
-// close ends all that follow this server.
+// close disconnects all replicas and refuses new ones.
 func (r *replicas) close() {
 	r.mu.Lock()
 	if !r.closed {
 		close(r.stop)
 	}
 	r.closed = true
-	if r.rest != nil {
-		r.rest.Stop()
+	if r.idleTimer != nil {
+		r.idleTimer.Stop()
 	}
 	r.mu.Unlock()
 	r.wait.Wait()
-	r.feeding.Lock()
-	defer r.feeding.Unlock()
-	r.forget()
+	r.journalMu.Lock()
+	defer r.journalMu.Unlock()
+	r.stopJournal()
 }
 
-// open lets replicas come again after close.
+// open accepts replicas again after close.
 func (r *replicas) open() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -204,40 +205,41 @@ func (r *replicas) open() {
 	}
 }
 
-func (r *replicas) patience() time.Duration {
+func (r *replicas) timeout() time.Duration {
 	return time.Duration(r.e.conf.Int("repl-timeout")) * time.Second
 }
 
-// serve sends a replica what it needs until its connection ends. It has the data of a history at an offset, or none (id is "?").
+// serve replicates to a replica until its connection closes. id and has are its replication ID and offset; id is "?" if
+// it has no data.
 func (r *replicas) serve(conn *engine.Conn, id string, has uint64) {
 	if !r.join(conn) {
 		conn.Kill(engine.ErrStopped.Error())
 		return
 	}
 	defer r.leave(conn)
-	news := make(chan struct{}, 1)
+	changes := make(chan struct{}, 1)
 	wake := func() {
 		select {
-		case news <- struct{}{}:
+		case changes <- struct{}{}:
 		default:
 		}
 	}
-	reader, err := r.begin(conn, id, has, wake)
+	reader, err := r.resync(conn, id, has, wake)
 	if err == nil {
-		err = r.stream(conn, reader, news)
+		err = r.stream(conn, reader, changes)
 		reader.Close()
 	}
 	conn.Kill(err.Error())
 	r.e.log.Info("replica disconnected", "replica", conn.Remote().String(), "why", err)
 }
 
-// begin has the replica go on where it was, or gives it all items.
-func (r *replicas) begin(conn *engine.Conn, id string, has uint64, wake func()) (*changelog.Reader, error) {
+// resync starts a partial resync if the backlog allows it, and otherwise performs a full sync.
+func (r *replicas) resync(conn *engine.Conn, id string, has uint64, wake func()) (*changelog.Reader, error) {
 	if h := r.log.History(); h.Has(id, has) {
 		if reader, err := r.log.Follow(changelog.Replica, has, wake); err == nil {
 			reader.Hold() // as after a full sync, it may lag by more than the backlog
 			reader.Seek(has)
-			reader.HoldMost(uint64(heldFactor * r.backlog()))
+			reader.HoldMost(uint64(maxLagFactor * r.backlog()))
 			r.e.log.Info("partial resync of a replica accepted", "replica", conn.Remote().String(), "offset", has)
 			conn.Push([]byte("+CONTINUE " + h.ID + "\r\n"))
 			return reader, nil
@@ -245,11 +247,11 @@ func (r *replicas) begin(conn *engine.Conn, id string, has uint64, wake func()) 
 	}
 	r.e.log.Info("starting a full sync of a replica", "replica", conn.Remote().String())
 	for {
-		reader, err := r.copy(conn, wake)
+		reader, err := r.fullSync(conn, wake)
 		if !errors.Is(err, core.ErrBusy) {
 			return reader, err
 		}
-		conn.Push([]byte("\n")) // another replica gets them first
+		conn.Push([]byte("\n")) // a keepalive, while another replica's full sync runs
 		select {
 		case <-r.stop:
 			return nil, engine.ErrStopped
@@ -258,28 +260,29 @@ func (r *replicas) begin(conn *engine.Conn, id string, has uint64, wake func()) 
 	}
 }
 
-var errFarBehind = errors.New("the replica cannot keep up with the write rate")
+var errReplicaTooSlow = errors.New("the replica cannot keep up with the write rate")
 
-// copying gathers items while the store is walked. A client that is about to change one hands it over first, and must not wait for the network.
-type copying struct {
+// syncBuffer collects the items of a full sync. A client that modifies an unsent item adds it first, and must not wait
+// for the network.
+type syncBuffer struct {
 	most int64
 
-	mu   sync.Mutex // guards what follows
+	mu   sync.Mutex // guards the fields below
 	out  []byte
 	item itemRecord
 }
 
-func (c *copying) add(_ int, it core.Item) error {
+func (c *syncBuffer) add(_ int, it core.Item) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if int64(len(c.out)) > c.most {
-		return errFarBehind
+		return errReplicaTooSlow
 	}
 	c.out = changelog.AppendCommand(c.out, c.item.of(it))
 	return nil
 }
 
-func (c *copying) take() []byte {
+func (c *syncBuffer) take() []byte {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	b := c.out
@@ -287,13 +290,13 @@ func (c *copying) take() []byte {
 	return b
 }
 
-// copy sends all items as they are at one moment, from which on the reader has the changes.
-func (r *replicas) copy(conn *engine.Conn, wake func()) (reader *changelog.Reader, err error) {
+// fullSync sends a snapshot of all items, and returns a reader of the changes made since.
+func (r *replicas) fullSync(conn *engine.Conn, wake func()) (reader *changelog.Reader, err error) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	defer cancel(nil)
-	c := &copying{most: heldFactor * r.backlog()}
+	c := &syncBuffer{most: maxLagFactor * r.backlog()}
 	var from uint64
-	walk, err := r.e.store.Snapshot(func() {
+	snapshot, err := r.e.store.Snapshot(func() {
 		r.log.Reselect()
 		reader, from = r.log.FollowNew(changelog.Replica, wake), r.log.End()
 		c.out = changelog.AppendCommand(c.out, [][]byte{wordFlush, strconv.AppendInt(nil, r.e.flusher.moment(), 10)})
@@ -305,7 +308,7 @@ func (r *replicas) copy(conn *engine.Conn, wake func()) (reader *changelog.Reade
 	var random [20]byte
 	_, _ = rand.Read(random[:]) // it never fails
 	mark := hex.EncodeToString(random[:])
-	to := conn.Bulk(r.patience(), r.stop)
+	to := conn.Bulk(r.timeout(), r.stop)
 	defer to.Close()
 	if _, err := to.Write([]byte("+FULLRESYNC " + r.log.History().ID + " " + strconv.FormatUint(from, 10) + "\r\n$EOF:" + mark + "\r\n")); err != nil {
 		cancel(err)
@@ -315,8 +318,8 @@ func (r *replicas) copy(conn *engine.Conn, wake func()) (reader *changelog.Reade
 			cancel(err)
 		}
 	}
-	walk.Between = send
-	if err = walk.Run(ctx); err == nil {
+	snapshot.Between = send
+	if err = snapshot.Run(ctx); err == nil {
 		send()
 		err = context.Cause(ctx)
 	} else if ctx.Err() != nil {
@@ -333,18 +336,19 @@ func (r *replicas) copy(conn *engine.Conn, wake func()) (reader *changelog.Reade
 	return reader, nil
 }
 
-// stream sends changes, and now and then a sign of life. The replica acknowledges once a second; one that is silent is given up.
-func (r *replicas) stream(conn *engine.Conn, reader *changelog.Reader, news <-chan struct{}) error {
+// stream sends changes, and a PING when there are none. The replica acknowledges once a second, and is disconnected
+// after repl-timeout without doing so.
+func (r *replicas) stream(conn *engine.Conn, reader *changelog.Reader, changes <-chan struct{}) error {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
-	heard, said, in := time.Now(), time.Now(), int64(-1)
+	lastReceived, lastSent, in := time.Now(), time.Now(), int64(-1)
 	at := reader.Written()
 	for {
 		began := time.Now()
-		if err := conn.AwaitRoom(sendAhead, r.patience(), r.stop); err != nil {
+		if err := conn.AwaitRoom(sendAhead, r.timeout(), r.stop); err != nil {
 			return err
 		}
-		heard = heard.Add(time.Since(began)) // while replies wait nothing is read
+		lastReceived = lastReceived.Add(time.Since(began)) // the connection is not read while its output is blocked
 		b, err := reader.Next(^uint64(0))
 		if err != nil {
 			return err
@@ -353,21 +357,21 @@ func (r *replicas) stream(conn *engine.Conn, reader *changelog.Reader, news <-ch
 			conn.Push(bytes.Clone(b))
 			at += uint64(len(b))
 			reader.SetWritten(at)
-			said = time.Now()
+			lastSent = time.Now()
 		}
 		if st := conn.Stats(); st.BytesIn != in {
-			heard, in = time.Now(), st.BytesIn
-		} else if time.Since(heard) > r.patience() {
+			lastReceived, in = time.Now(), st.BytesIn
+		} else if time.Since(lastReceived) > r.timeout() {
 			return errors.New("the replica timed out")
 		}
-		if time.Since(said) > min(signOfLife, r.patience()/3) && (!r.e.group.on || r.e.group.Leased()) { // it would make a deposed primary diverge
+		if time.Since(lastSent) > min(pingInterval, r.timeout()/3) && (!r.e.group.on || r.e.group.Leased()) { // it would make a deposed primary diverge
 			r.log.Say([]byte("PING"))
 		}
 		if len(b) > 0 {
 			continue
 		}
 		select {
-		case <-news:
+		case <-changes:
 		case <-tick.C:
 		case <-r.stop:
 			return engine.ErrStopped
@@ -378,10 +382,11 @@ func (r *replicas) stream(conn *engine.Conn, reader *changelog.Reader, news <-ch
 const replyNoPrimary = "-NOMASTERLINK this server is a replica itself"
 
 func (e *Engine) takesReplicas() bool {
-	return !e.replica.Load().follows() && (!e.group.on || e.group.own.Load())
+	return !e.replica.Load().follows() && (!e.group.on || e.group.isPrimary.Load())
 }
 
-// fromReplica takes one request of a server that wants to follow this one. It speaks as Redis's replicas do: no client of memcached begins with a *.
+// fromReplica handles one request of a replica. Replicas use the Redis handshake, which is unambiguous because no
+// Memcached request starts with *.
 func (s *session) fromReplica(in []byte) int {
 	var list [8][]byte
 	words, n, err := changelog.CutCommand(in, list[:0])
@@ -407,7 +412,7 @@ func (s *session) fromReplica(in []byte) int {
 	case s.e.auth.required && !s.authed:
 		reply = "-NOAUTH Authentication required."
 	case word == "PING":
-		reply = "+memcached" // PONG would tell who looks for a redis that there is one
+		reply = "+memcached" // PONG would make a probe take this server for Redis
 	case word == "REPLCONF" && len(words) > 1:
 		switch value := string(words[len(words)-1]); strings.ToLower(string(words[1])) {
 		case "ack":

@@ -1,4 +1,4 @@
-// Conn: reading with patience, writing by several.
+// Conn: the connection to a primary, with timeouts and byte counts.
 
 package psync
 
@@ -13,56 +13,56 @@ import (
 	"github.com/cachesrv/cachesrv/engine/internal/replies"
 )
 
-// readAhead is how much is read at once. Transfer searches it for the end of the data.
+// readAhead is the size of the read buffer, in which Transfer searches for the end marker.
 const readAhead = 256 << 10
 
-// longestLine bounds an answer in one line.
+// longestLine bounds a single-line reply.
 const longestLine = 16 << 10
 
 // Conn is a connection to a primary. One goroutine reads; any may write.
 type Conn struct {
 	net.Conn
 	Began    time.Time
-	patience func() time.Duration
+	timeout  func() time.Duration
 	in       *bufio.Reader
-	heard    atomic.Int64 // when something came last, Unix ns
+	lastRead atomic.Int64 // time of the last read, Unix ns
 	received atomic.Int64 // bytes
 	sent     atomic.Int64
 
-	mu sync.Mutex // held for one message
+	mu sync.Mutex // serializes writes
 }
 
-// New is a connection that is given up when nothing comes, or nothing is taken, for as long as patience says.
-func New(conn net.Conn, patience func() time.Duration) *Conn {
-	c := &Conn{Conn: conn, Began: time.Now(), patience: patience}
-	c.in = bufio.NewReaderSize((*listener)(c), readAhead)
-	c.heard.Store(time.Now().UnixNano())
+// New wraps a connection. A read or write fails when it takes longer than timeout returns.
+func New(conn net.Conn, timeout func() time.Duration) *Conn {
+	c := &Conn{Conn: conn, Began: time.Now(), timeout: timeout}
+	c.in = bufio.NewReaderSize((*timedReader)(c), readAhead)
+	c.lastRead.Store(time.Now().UnixNano())
 	return c
 }
 
-// listener reads from the network.
-type listener Conn
+// timedReader reads from the network with a deadline.
+type timedReader Conn
 
-func (l *listener) Read(b []byte) (int, error) {
-	if err := l.SetReadDeadline(time.Now().Add(l.patience())); err != nil {
+func (l *timedReader) Read(b []byte) (int, error) {
+	if err := l.SetReadDeadline(time.Now().Add(l.timeout())); err != nil {
 		return 0, err
 	}
 	n, err := l.Conn.Read(b)
 	if n > 0 {
-		l.heard.Store(time.Now().UnixNano())
+		l.lastRead.Store(time.Now().UnixNano())
 		l.received.Add(int64(n))
 	}
 	return n, err
 }
 
-// Read gives what comes next, as soon as there is something.
+// Read returns as soon as any data is available.
 func (c *Conn) Read(b []byte) (int, error) { return c.in.Read(b) }
 
-// Write sends one message whole.
+// Write sends one message without interleaving it with others.
 func (c *Conn) Write(b []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if err := c.SetWriteDeadline(time.Now().Add(c.patience())); err != nil {
+	if err := c.SetWriteDeadline(time.Now().Add(c.timeout())); err != nil {
 		return 0, err
 	}
 	n, err := c.Conn.Write(b)
@@ -70,13 +70,13 @@ func (c *Conn) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// Heard is when something came last, Received how many bytes have come, Sent how many went out.
-func (c *Conn) Heard() time.Time { return time.Unix(0, c.heard.Load()) }
+// Heard returns the time at which data was last received.
+func (c *Conn) Heard() time.Time { return time.Unix(0, c.lastRead.Load()) }
 
-// Received is explained at Heard.
+// Received returns the number of bytes received.
 func (c *Conn) Received() int64 { return c.received.Load() }
 
-// Sent is explained at Heard.
+// Sent returns the number of bytes sent.
 func (c *Conn) Sent() int64 { return c.sent.Load() }
 
 var errLongLine = errors.New("unterminated reply from the primary: it does not use the replication protocol")

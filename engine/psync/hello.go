@@ -1,4 +1,4 @@
-// Hello: what a replica says of itself, and what the primary answers.
+// The replication handshake: PING, AUTH, REPLCONF and PSYNC.
 
 package psync
 
@@ -12,47 +12,48 @@ import (
 	"github.com/cachesrv/cachesrv/engine/internal/replies"
 )
 
-// Hello is a replica that comes to its primary.
+// Hello describes a replica to its primary.
 type Hello struct {
-	User, Password string // Password "": it does not log in
+	User, Password string // no AUTH is sent without a password
 	Alternate      string // a second password, tried if the primary refuses Password; "": none
 	Port           int
-	Address        string // "": the one that the primary sees
+	Address        string // "": the connection's source address
 
-	ID        string // of the history that its data belongs to; "": it has none
-	Offset    uint64 // of its data
-	Former    string // the id of the history before that, which went as far as FormerEnd; "": there was none
+	ID        string // the replication ID of its data; "" without data
+	Offset    uint64 // the replication offset of its data
+	Former    string // the previous replication ID, valid up to FormerEnd; "" if none
 	FormerEnd uint64
 
-	Failover bool // the primary is a replica itself, and asked to take over
+	Failover bool // sends PSYNC FAILOVER, which asks a replica to become the primary
 
-	// Restore asks a replica that has lost its primary: this one, which is back without its data.
+	// Restore is set by a primary that has restarted without its data, and requests it from its replica.
 	Restore bool
 
-	// Ask has the primary tell about its history before: Answer.Forked is then known.
+	// Ask queries the primary's replication history before PSYNC, to fill in Answer.Forked.
 	Ask bool
 
-	// Full asks for a full sync even if the primary could resume from Offset.
+	// Full requests a full sync even if a partial resync is possible.
 	Full bool
 
-	// Proceed is called before PSYNC with what Ask has found out; its error ends the handshake. It may be nil.
+	// Proceed is called before PSYNC with the result of Ask; its error aborts the handshake. It may be nil.
 	Proceed func(*Answer) error
 
-	// Odd is told of an answer that does no harm. It may be nil.
+	// Odd is called with a description of an unexpected but harmless reply. It may be nil.
 	Odd func(what string)
 }
 
-// Answer is what becomes of it.
+// Answer is the result of the handshake.
 type Answer struct {
-	Full   bool   // all data comes (Conn.Transfer), as of Offset; else the stream goes on behind Hello.Offset
-	ID     string // of the primary's history; "" if it goes on and the primary does not tell
+	Full   bool   // a full sync as of Offset follows (Conn.Transfer); false: the stream resumes at Hello.Offset
+	ID     string // the primary's replication ID; "" if a partial resync does not report it
 	Offset uint64
 
-	// Forked is up to where the primary's data is that of the replica's history; not Known: they have nothing in common, or it has not said.
+	// Forked is the offset up to which the primary and the replica share a history. Known is false if they share none,
+	// or the primary did not report its history.
 	Forked uint64
 	Known  bool
 
-	askedID string // the primary's history when it answered Ask
+	askedID string // the primary's replication ID at the time of Ask
 }
 
 // Contains reports whether the primary's history provably includes everything that the replica has. It needs Hello.Ask.
@@ -60,27 +61,27 @@ func (a *Answer) Contains(h *Hello) bool {
 	return a.Known && a.Forked >= h.Offset && (a.ID == "" || a.ID == a.askedID)
 }
 
-// ErrLater says that the primary cannot serve replicas at the moment.
+// ErrLater means that the primary cannot serve replicas yet.
 var ErrLater = errors.New("the primary is not ready yet")
 
-// Refused is an answer that ends the talk.
+// Refused is a reply that aborts the handshake.
 type Refused struct{ Step, Text string }
 
 func (r *Refused) Error() string { return r.Step + ": " + r.Text }
 
-func (c *Conn) say(words ...string) error {
+func (c *Conn) send(words ...string) error {
 	_, err := c.Write(changelog.AppendText(nil, words...))
 	return err
 }
 
-// Greet introduces the replica and asks for the data, or for what has changed.
+// Greet performs the handshake, and requests a partial resync or a full sync.
 func (c *Conn) Greet(h *Hello) (*Answer, error) {
-	if err := c.enter(h); err != nil {
+	if err := c.login(h); err != nil {
 		return nil, err
 	}
 	a := &Answer{}
 	if h.Ask && h.ID != "" {
-		if err := c.ask(h, a); err != nil {
+		if err := c.findFork(h, a); err != nil {
 			return nil, err
 		}
 	}
@@ -95,9 +96,9 @@ func (c *Conn) Greet(h *Hello) (*Answer, error) {
 	return a, c.request(h, a)
 }
 
-// enter looks whether somebody is there and logs in. Who wants a password first says so at PING.
-func (c *Conn) enter(h *Hello) error {
-	if err := c.say("PING"); err != nil {
+// login checks the connection with PING and authenticates. A primary that requires a password may refuse the PING.
+func (c *Conn) login(h *Hello) error {
+	if err := c.send("PING"); err != nil {
 		return err
 	}
 	text, err := c.line()
@@ -129,17 +130,18 @@ func (c *Conn) auth(user, password string) (string, error) {
 	if user != "" {
 		words = []string{"AUTH", user, password}
 	}
-	if err := c.say(words...); err != nil {
+	if err := c.send(words...); err != nil {
 		return "", err
 	}
 	return c.line()
 }
 
-// ValkeyVersion is the newest Valkey whose snapshots can be read. A primary of that make writes for the version that its replica tells, and to an older one no fields that
-// expire. Some versions of Redis do not know the option.
+// ValkeyVersion is the newest Valkey whose snapshots can be read. A Valkey primary writes snapshots for the version
+// that its replica reports, and omits expiring hash fields for older ones. Some versions of Redis do not know the
+// option.
 const ValkeyVersion = "9.1.0"
 
-// introduce says what the replica can. Older primaries do not know all of it.
+// introduce sends the replica's address and capabilities. Older primaries reject some of them.
 func (c *Conn) introduce(h *Hello) error {
 	sent := [][]string{{"REPLCONF", "listening-port", strconv.Itoa(h.Port)}}
 	if h.Address != "" {
@@ -169,7 +171,7 @@ func (c *Conn) introduce(h *Hello) error {
 	return nil
 }
 
-// request is PSYNC.
+// request sends PSYNC and parses the reply.
 func (c *Conn) request(h *Hello, a *Answer) error {
 	words := []string{"PSYNC", "?", "-1"}
 	resume := h.ID != "" && !h.Full
@@ -179,7 +181,7 @@ func (c *Conn) request(h *Hello, a *Answer) error {
 	if h.Failover {
 		words = append(words, "FAILOVER")
 	}
-	if err := c.say(words...); err != nil {
+	if err := c.send(words...); err != nil {
 		return err
 	}
 	text, err := c.line()
@@ -211,23 +213,23 @@ const idBytes = 40
 
 func refusal(step, text string) error { return &Refused{step, strings.TrimLeft(text, "-+")} }
 
-// longestInfo bounds the answer to INFO replication, which has a line for each replica.
+// longestInfo bounds the reply to INFO replication, which has a line for each replica.
 const longestInfo = 1 << 20
 
-// stretch is a history, and how far it goes.
-type stretch struct {
+// historyEnd is a replication ID and its last offset.
+type historyEnd struct {
 	id  string
 	end uint64
 }
 
-// info is INFO replication, nil if the other side does not tell.
-func (c *Conn) info() (said map[string]string, err error) {
-	if err := c.say("INFO", "replication"); err != nil {
+// info returns the fields of INFO replication, or nil if the peer refuses the command.
+func (c *Conn) info() (fields map[string]string, err error) {
+	if err := c.send("INFO", "replication"); err != nil {
 		return nil, err
 	}
 	text, err := c.line()
 	if err != nil || text[0] != '$' {
-		return nil, err // it may be forbidden
+		return nil, err // an ACL may deny it
 	}
 	r := replies.Reader{In: c.in, Budget: longestInfo}
 	body, err := r.Finish(text)
@@ -237,12 +239,12 @@ func (c *Conn) info() (said map[string]string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	said = map[string]string{}
+	fields = map[string]string{}
 	for _, line := range strings.Split(body.Text, "\r\n") {
 		name, value, _ := strings.Cut(line, ":")
-		said[name] = value
+		fields[name] = value
 	}
-	return said, nil
+	return fields, nil
 }
 
 func number(text string) uint64 {
@@ -250,25 +252,27 @@ func number(text string) uint64 {
 	return n
 }
 
-// Offset is how far the data of a server is; 0: it has none, or does not tell.
+// Offset returns a server's replication offset; 0 if it has no data or does not report one.
 func (c *Conn) Offset(h *Hello) (uint64, error) {
-	if err := c.enter(h); err != nil {
+	if err := c.login(h); err != nil {
 		return 0, err
 	}
-	said, err := c.info()
-	return number(said["master_repl_offset"]), err
+	fields, err := c.info()
+	return number(fields["master_repl_offset"]), err
 }
 
-// ask finds out up to where the primary's history is that of the replica: its own says so, or the one that it went on from.
-func (c *Conn) ask(h *Hello, a *Answer) error {
-	said, err := c.info()
+// findFork determines where the histories of the primary and the replica diverge, from the current and previous
+// replication IDs of both.
+func (c *Conn) findFork(h *Hello, a *Answer) error {
+	fields, err := c.info()
 	if err != nil {
 		return err
 	}
-	a.askedID = said["master_replid"]
-	end, former := number(said["master_repl_offset"]), number(said["second_repl_offset"])
-	for _, theirs := range []stretch{{said["master_replid"], end}, {said["master_replid2"], max(former, 1) - 1}} { // it names the first byte that is another
-		for _, ours := range []stretch{{h.ID, h.Offset}, {h.Former, h.FormerEnd}} {
+	a.askedID = fields["master_replid"]
+	end, former := number(fields["master_repl_offset"]), number(fields["second_repl_offset"])
+	// second_repl_offset is the first byte of the new history
+	for _, theirs := range []historyEnd{{fields["master_replid"], end}, {fields["master_replid2"], max(former, 1) - 1}} {
+		for _, ours := range []historyEnd{{h.ID, h.Offset}, {h.Former, h.FormerEnd}} {
 			if ours.id == theirs.id && ours.id != "" && !a.Known {
 				a.Forked, a.Known = min(ours.end, theirs.end), true
 			}

@@ -1,4 +1,4 @@
-// The talk with a primary that says what a test wants.
+// Tests of the handshake and the transfer, against a scripted primary.
 
 package psync
 
@@ -23,7 +23,7 @@ const (
 
 func minute() time.Duration { return time.Minute }
 
-// primary answers each request with the next of its answers, and gives the requests when it has no more.
+// primary replies to each request with the next scripted reply, and reports the requests after the last one.
 func primary(t *testing.T, answers ...string) (*Conn, <-chan []string) {
 	t.Helper()
 	here, there := net.Pipe()
@@ -37,7 +37,7 @@ func primary(t *testing.T, answers ...string) (*Conn, <-chan []string) {
 			defer close(said)
 			defer there.Close()
 			for answer := range out {
-				_, _ = io.WriteString(there, answer) // who asked may be gone
+				_, _ = io.WriteString(there, answer) // the replica may have disconnected
 			}
 		}()
 		defer func() {
@@ -130,7 +130,7 @@ func TestGreet(t *testing.T) {
 	}
 }
 
-// pieces is a connection that gives some bytes at a time.
+// pieces is a connection that returns a few bytes per read.
 type pieces struct {
 	net.Conn
 	rest []byte
@@ -147,11 +147,11 @@ func (p *pieces) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// Both forms give the data whole, however it is cut, and leave what is behind it.
+// Both transfer formats return the whole file, however reads are split, and leave the stream unread.
 func TestTransfer(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 300 {
-		mark := strings.Repeat("abc", 13) + "d" // of which the data has parts
+		mark := strings.Repeat("abc", 13) + "d" // the data contains prefixes of it
 		data := make([]byte, r.IntN(500))
 		for i := range data {
 			data[i] = "abcd"[r.IntN(4)]
@@ -182,7 +182,7 @@ func TestTransfer(t *testing.T) {
 		if tr, err = cut.Transfer(); err != nil {
 			t.Fatal(err)
 		}
-		if _, err = io.ReadAll(tr); len(data)+len(tail) > 0 && !errors.Is(err, errCut) {
+		if _, err = io.ReadAll(tr); len(data)+len(tail) > 0 && !errors.Is(err, errTruncated) {
 			t.Fatalf("%q: a connection that ended early: %v", all, err)
 		}
 	}

@@ -1,13 +1,13 @@
-// Slots that move from one node of a cluster to another.
+// The target's side of the slot migration protocol.
 
 package psync
 
-// FetchSlots asks the source of a move for its slots. What comes next is a stream of commands that make them.
+// FetchSlots requests the slots of a migration from its source, which then streams them as commands.
 func (c *Conn) FetchSlots(h *Hello, move string) error {
-	if err := c.enter(h); err != nil {
+	if err := c.login(h); err != nil {
 		return err
 	}
-	if err := c.say("CLUSTER", "SYNCSLOTS", "GIVE", move); err != nil {
+	if err := c.send("CLUSTER", "SYNCSLOTS", "GIVE", move); err != nil {
 		return err
 	}
 	text, err := c.line()
@@ -17,7 +17,7 @@ func (c *Conn) FetchSlots(h *Hello, move string) error {
 	return err
 }
 
-// AnswerSlots says that everything is done that came before a question.
+// AnswerSlots acknowledges that everything before the source's REPLCONF GETACK has been applied.
 func (c *Conn) AnswerSlots(move, question string) error {
-	return c.say("CLUSTER", "SYNCSLOTS", "ACK", move, question)
+	return c.send("CLUSTER", "SYNCSLOTS", "ACK", move, question)
 }

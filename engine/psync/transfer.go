@@ -1,4 +1,4 @@
-// Transfer: all data, in one of two forms.
+// Transfer: the RDB file of a full sync, delimited by a length or an end marker.
 
 package psync
 
@@ -12,20 +12,20 @@ import (
 
 const markBytes = 40
 
-// Transfer is a reader of the RDB file that a primary sends. io.EOF: it has come whole, and the stream follows.
+// Transfer reads the RDB file that a primary sends. io.EOF means that it is complete, and the stream follows.
 type Transfer struct {
-	Size int64 // -1: the primary does not know it
+	Size int64 // -1 if unknown
 
 	c    *Conn
-	left int64  // of Size
-	mark []byte // ends a file of unknown size: so many random digits that no data has them
-	over bool
+	left int64  // bytes of Size not yet read
+	mark []byte // the random marker that ends a file of unknown size
+	done bool
 }
 
-// errCut is the end of a connection where there should be more.
-var errCut = errors.New("the connection closed during the data transfer")
+// errTruncated means that the connection closed before the end of the file.
+var errTruncated = errors.New("the connection closed during the data transfer")
 
-// Transfer waits for the data that was promised, for as long as the primary shows that it is there.
+// Transfer waits for the start of the RDB file, for as long as the primary sends keepalives.
 func (c *Conn) Transfer() (*Transfer, error) {
 	text, err := c.line()
 	if err != nil {
@@ -48,7 +48,7 @@ func (c *Conn) Transfer() (*Transfer, error) {
 // Read implements io.Reader.
 func (t *Transfer) Read(b []byte) (n int, err error) {
 	switch {
-	case t.over || t.mark == nil && t.left == 0:
+	case t.done || t.mark == nil && t.left == 0:
 		return 0, io.EOF
 	case len(b) == 0:
 		return 0, nil
@@ -56,16 +56,16 @@ func (t *Transfer) Read(b []byte) (n int, err error) {
 		n, err = t.c.in.Read(b[:min(int64(len(b)), t.left)])
 		t.left -= int64(n)
 	default:
-		n, err = t.search(b)
+		n, err = t.readUntilMark(b)
 	}
-	if errors.Is(err, io.EOF) && !t.over {
-		err = errCut
+	if errors.Is(err, io.EOF) && !t.done {
+		err = errTruncated
 	}
 	return n, err
 }
 
-// search gives what certainly lies before the mark: as long as less than a mark is there, more has to come.
-func (t *Transfer) search(b []byte) (int, error) {
+// readUntilMark returns the buffered bytes that cannot be part of the end marker.
+func (t *Transfer) readUntilMark(b []byte) (int, error) {
 	in := t.c.in
 	if _, err := in.Peek(markBytes); err != nil {
 		return 0, err
@@ -73,8 +73,8 @@ func (t *Transfer) search(b []byte) (int, error) {
 	there, _ := in.Peek(in.Buffered())
 	at := bytes.Index(there, t.mark)
 	if at == 0 {
-		t.over = true
-		_, _ = in.Discard(markBytes) // it is in the buffer
+		t.done = true
+		_, _ = in.Discard(markBytes) // cannot fail after Peek
 		return 0, io.EOF
 	}
 	if at < 0 {

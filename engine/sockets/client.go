@@ -1,6 +1,6 @@
 //go:build linux
 
-// Client: the keeper's side, and the form of messages.
+// Client: the controller's side, and the message format.
 
 package sockets
 
@@ -21,21 +21,21 @@ const (
 
 	wordListen = "listen" // name, with the socket
 	wordLeave  = "leave"  // name
-	wordAll    = "all"    // the answer names the sockets and has them beside it
+	wordAll    = "all"    // the response lists the names and carries the sockets
 	answerOK   = "ok"
 
 	maxMessage = 4 << 10
 	maxSockets = 16
-	patience   = 10 * time.Second
+	timeout    = 10 * time.Second
 )
 
-// Client talks to one server's desk. Its methods may be called from several goroutines.
+// Client is a connection to one server's Desk. It is safe for concurrent use.
 type Client struct {
-	mu   sync.Mutex // one question at a time
+	mu   sync.Mutex // serializes requests
 	conn *net.UnixConn
 }
 
-// Dial finds a server's desk.
+// Dial connects to a server's Desk.
 func Dial(path string) (*Client, error) {
 	conn, err := net.DialUnix(network, nil, &net.UnixAddr{Net: network, Name: path})
 	if err != nil {
@@ -46,21 +46,22 @@ func Dial(path string) (*Client, error) {
 
 func (c *Client) Close() { c.conn.Close() }
 
-// Listen has the server listen on a socket, which stays the caller's too. One that the server has by that name goes.
+// Listen makes the server accept connections on a socket, replacing any with the same name. The caller keeps its own
+// descriptor.
 func (c *Client) Listen(name string, socket *os.File) error {
-	_, _, err := c.ask(wordListen+" "+name, socket)
+	_, _, err := c.request(wordListen+" "+name, socket)
 	return err
 }
 
-// Leave has the server accept no more from a socket, and end the connections that it has accepted there.
+// Leave makes the server stop accepting on a socket, and close the connections that it accepted there.
 func (c *Client) Leave(name string) error {
-	_, _, err := c.ask(wordLeave + " " + name)
+	_, _, err := c.request(wordLeave + " " + name)
 	return err
 }
 
-// All gives the sockets that the server has, by their names. They are the caller's to close.
+// All returns the server's sockets by name. The caller must close them.
 func (c *Client) All() (map[string]*os.File, error) {
-	names, sockets, err := c.ask(wordAll)
+	names, sockets, err := c.request(wordAll)
 	if err != nil {
 		return nil, err
 	}
@@ -75,10 +76,10 @@ func (c *Client) All() (map[string]*os.File, error) {
 	return all, nil
 }
 
-func (c *Client) ask(message string, sockets ...*os.File) (words []string, back []*os.File, err error) {
+func (c *Client) request(message string, sockets ...*os.File) (words []string, back []*os.File, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if err := c.conn.SetDeadline(time.Now().Add(patience)); err != nil {
+	if err := c.conn.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return nil, nil, err
 	}
 	if err := send(c.conn, message, sockets); err != nil {
@@ -100,7 +101,7 @@ func send(conn *net.UnixConn, message string, sockets []*os.File) error {
 	if len(sockets) > 0 {
 		var fds []int
 		for _, s := range sockets {
-			fd, err := number(s)
+			fd, err := descriptorOf(s)
 			if err != nil {
 				return err
 			}
@@ -112,8 +113,9 @@ func send(conn *net.UnixConn, message string, sockets []*os.File) error {
 	return err
 }
 
-// number is the descriptor of a socket. File.Fd would have the socket block, for everybody who shares it.
-func number(socket *os.File) (fd int, err error) {
+// descriptorOf returns a socket's file descriptor. File.Fd would switch the socket to blocking mode in every process
+// that shares it.
+func descriptorOf(socket *os.File) (fd int, err error) {
 	raw, err := socket.SyscallConn()
 	if err != nil {
 		return 0, err
@@ -122,22 +124,22 @@ func number(socket *os.File) (fd int, err error) {
 }
 
 func receive(conn *net.UnixConn) (message string, sockets []*os.File, err error) {
-	text, beside := make([]byte, maxMessage), make([]byte, unix.CmsgSpace(4*maxSockets))
-	n, m, _, _, err := conn.ReadMsgUnix(text, beside)
+	text, ancillary := make([]byte, maxMessage), make([]byte, unix.CmsgSpace(4*maxSockets))
+	n, m, _, _, err := conn.ReadMsgUnix(text, ancillary)
 	if err != nil {
 		return "", nil, err
 	}
 	if n == 0 && m == 0 {
 		return "", nil, net.ErrClosed
 	}
-	list, err := unix.ParseSocketControlMessage(beside[:m])
+	list, err := unix.ParseSocketControlMessage(ancillary[:m])
 	if err != nil {
 		return "", nil, err
 	}
 	for _, c := range list {
 		fds, err := unix.ParseUnixRights(&c)
 		if err != nil {
-			continue // what else the system tells
+			continue // another kind of control message
 		}
 		for _, fd := range fds {
 			unix.CloseOnExec(fd)

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Desk: where a server is handed its sockets.
+// Desk: the server's side, which receives the sockets.
 
 package sockets
 
@@ -19,20 +19,20 @@ import (
 	"github.com/cachesrv/cachesrv/engine"
 )
 
-// Server is what the desk does its work with.
+// Server is the network server that a Desk controls.
 type Server interface {
 	Adopt(socket *os.File) error
 	Withdraw(address net.Addr)
 }
 
-// Desk answers keepers until it is closed.
+// Desk serves controllers until it is closed.
 type Desk struct {
 	server   Server
 	log      hclog.Logger
 	listener *net.UnixListener
 
-	mu   sync.Mutex // guards what follows
-	held []held     // in the order in which they came
+	mu   sync.Mutex // guards held
+	held []held     // in order of arrival
 }
 
 type held struct {
@@ -59,7 +59,7 @@ func Open(path string, server Server, log hclog.Logger) (*Desk, error) {
 	return d, nil
 }
 
-// Close ends the desk; the server keeps what it has.
+// Close stops accepting controllers. The server keeps its sockets.
 func (d *Desk) Close() {
 	if d != nil {
 		d.listener.Close()
@@ -85,10 +85,10 @@ func (d *Desk) serve(conn *net.UnixConn) {
 	for {
 		words, sockets, err := receive(conn)
 		if err != nil {
-			return // the keeper has gone, or another one will come
+			return // the controller has disconnected
 		}
 		d.mu.Lock()
-		answer, back := d.obey(strings.Fields(words), sockets)
+		answer, back := d.handle(strings.Fields(words), sockets)
 		err = send(conn, answer, back)
 		d.mu.Unlock()
 		if err != nil {
@@ -97,11 +97,11 @@ func (d *Desk) serve(conn *net.UnixConn) {
 	}
 }
 
-// obey does what one message says; it owns its sockets. d.mu is held.
-func (d *Desk) obey(words []string, came []*os.File) (answer string, back []*os.File) {
+// handle executes one request, and takes ownership of the sockets received with it. d.mu is held.
+func (d *Desk) handle(words []string, received []*os.File) (answer string, back []*os.File) {
 	kept := false
 	defer func() {
-		for _, s := range came {
+		for _, s := range received {
 			if !kept {
 				s.Close()
 			}
@@ -118,24 +118,24 @@ func (d *Desk) obey(words []string, came []*os.File) (answer string, back []*os.
 	case len(words) == 2 && words[0] == wordLeave:
 		d.drop(words[1])
 		return answerOK, nil
-	case len(words) == 2 && words[0] == wordListen && len(came) == 1:
-		at, err := addressOf(came[0])
+	case len(words) == 2 && words[0] == wordListen && len(received) == 1:
+		at, err := addressOf(received[0])
 		if err != nil {
 			return fail(err)
 		}
 		d.drop(words[1])
-		if err := d.server.Adopt(came[0]); err != nil {
+		if err := d.server.Adopt(received[0]); err != nil {
 			return fail(err)
 		}
 		kept = true
-		d.held = append(d.held, held{words[1], came[0], at})
+		d.held = append(d.held, held{words[1], received[0], at})
 		d.log.Info("listening on a socket that was handed over", "as", words[1], "address", at.String())
 		return answerOK, nil
 	}
-	return fail(fmt.Errorf("invalid message %q with %d sockets", strings.Join(words, " "), len(came)))
+	return fail(fmt.Errorf("invalid message %q with %d sockets", strings.Join(words, " "), len(received)))
 }
 
-// drop gives up the socket of a name, if there is one.
+// drop withdraws and closes the socket with a name, if there is one.
 func (d *Desk) drop(name string) {
 	i := slices.IndexFunc(d.held, func(h held) bool { return h.name == name })
 	if i < 0 {
@@ -148,9 +148,9 @@ func (d *Desk) drop(name string) {
 	d.log.Info("address handed over to another server", "was", name, "address", h.at.String())
 }
 
-// addressOf is where a socket listens.
+// addressOf returns a socket's local address.
 func addressOf(socket *os.File) (net.Addr, error) {
-	fd, err := number(socket)
+	fd, err := descriptorOf(socket)
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,9 @@
-// Listening sockets that one process hands to another.
+// Passing listening sockets between processes.
 
-// Package sockets lets a process that looks after servers decide which of them listens at an address, without a moment in which nobody does.
+// Package sockets lets a controller choose which server listens on an address, without the address ever being closed.
 //
-// The nouns. A keeper holds listening sockets. A server serves a Desk: a unix socket in a directory that nobody else may enter. Over a Desk's connection, a Client, the
-// keeper gives the server a socket under a name, takes it back, or asks for all that it has: so a keeper that was started anew gets them back while clients go on. Each message is one packet: words, and the sockets beside them.
+// The controller owns the listening sockets. Each server runs a Desk, a unix socket in a private directory. Through a
+// Client, the controller passes the server a named socket, revokes it, or lists the server's sockets, which is how a
+// restarted controller recovers them without disturbing clients. Each message is one packet of words, with the file
+// descriptors as ancillary data.
 package sockets

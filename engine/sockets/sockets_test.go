@@ -1,6 +1,6 @@
 //go:build linux
 
-// A keeper hands a socket to a server, asks for it again, and takes it back.
+// A controller passes a socket to a server, recovers it, and revokes it.
 
 package sockets
 
@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// fake is a server that only remembers where it listens.
+// fake is a server that only records its addresses.
 type fake struct {
 	mu sync.Mutex
 	at []string
@@ -61,7 +61,7 @@ func TestHandOver(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer desk.Close()
-	keeper := func() *Client {
+	controller := func() *Client {
 		c, err := Dial(path)
 		if err != nil {
 			t.Fatal(err)
@@ -69,8 +69,8 @@ func TestHandOver(t *testing.T) {
 		t.Cleanup(c.Close)
 		return c
 	}
-	k := keeper()
-	for range 2 { // again is no error
+	k := controller()
+	for range 2 { // repeating it is not an error
 		if err := k.Listen("front", socket); err != nil || !slices.Equal(server.listens(), []string{l.Addr().String()}) {
 			t.Fatalf("%v, %q", err, server.listens())
 		}
@@ -79,7 +79,7 @@ func TestHandOver(t *testing.T) {
 		t.Error("what is no socket was taken")
 	}
 
-	all, err := keeper().All() // one that knows of nothing
+	all, err := controller().All() // a restarted controller
 	if err != nil || len(all) != 1 {
 		t.Fatalf("%v, %v", all, err)
 	}

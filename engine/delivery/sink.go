@@ -1,4 +1,4 @@
-// Places: what a destination's words lead to.
+// Sinks: the destinations of log lines.
 
 package delivery
 
@@ -21,10 +21,11 @@ import (
 	"github.com/cachesrv/cachesrv/config"
 )
 
-// open reads a destination: a path, syslog or syslog://host, http:// or https://. The name is it without a password.
-func open(destination string, json bool) (to place, name string, err error) {
+// open parses a destination: a path, syslog, syslog://host, http:// or https://. name is the destination without its
+// password.
+func open(destination string, json bool) (to sink, name string, err error) {
 	if destination == "syslog" {
-		return ownSyslog("cachesrv", "user"), destination, nil
+		return localSyslog("cachesrv", "user"), destination, nil
 	}
 	if !strings.Contains(destination, "://") {
 		return file(destination), destination, nil
@@ -46,7 +47,7 @@ func open(destination string, json bool) (to place, name string, err error) {
 	return nil, "", fmt.Errorf("%q: want a path, syslog, syslog://host, http:// or https://", config.RedactURL(destination))
 }
 
-// file appends to a file, which is opened for each batch: so it may be renamed at any time.
+// file appends to a file. It is reopened for each batch, so it may be rotated at any time.
 type file string
 
 func (path file) send(_ context.Context, lines []line) (done int, err error) {
@@ -57,7 +58,7 @@ func (path file) send(_ context.Context, lines []line) (done int, err error) {
 	info, err := f.Stat()
 	if err == nil {
 		if _, err = f.Write(join(lines)); err != nil && info.Mode().IsRegular() {
-			_ = f.Truncate(info.Size()) // half a line would stay for good: the batch comes again
+			_ = f.Truncate(info.Size()) // removes a partial line; the batch is retried
 		}
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
@@ -74,7 +75,8 @@ func join(lines []line) []byte {
 	return b
 }
 
-// web posts batches of lines. It calls the address that it was given and no other: redirects and proxies of the environment are not followed.
+// web posts batches of lines. It connects only to its configured address: it follows no redirects and ignores proxy
+// variables.
 type web struct {
 	address string
 	kind    string
@@ -100,22 +102,22 @@ func (w *web) send(ctx context.Context, lines []line) (done int, err error) {
 		return 0, err
 	}
 	r.Header.Set("Content-Type", w.kind)
-	answer, err := w.client.Do(r)
+	response, err := w.client.Do(r)
 	if err != nil {
 		return 0, err
 	}
-	defer answer.Body.Close()
-	_, _ = io.CopyN(io.Discard, answer.Body, 64<<10) // so that the connection can be used again
-	switch code := answer.StatusCode; {
+	defer response.Body.Close()
+	_, _ = io.CopyN(io.Discard, response.Body, 64<<10) // drained so that the connection can be reused
+	switch code := response.StatusCode; {
 	case code/100 == 2:
 		return len(lines), nil
 	case code/100 == 4 && code != http.StatusRequestTimeout && code != http.StatusTooManyRequests:
-		return 0, &refusedError{answer.Status}
+		return 0, &refusedError{response.Status}
 	}
-	return 0, errors.New(answer.Status)
+	return 0, errors.New(response.Status)
 }
 
-// syslog sends each line as a message: to the system's own logger in the form that it knows (RFC 3164), over the network in that of RFC 5424.
+// syslog sends each line as a message: in RFC 3164 format to the local logger, and in RFC 5424 format over the network.
 type syslog struct {
 	network, address string
 	ident            string // the program's name in the messages
@@ -123,16 +125,16 @@ type syslog struct {
 	conn             net.Conn
 }
 
-const syslogMost = 8 << 10
+const maxSyslogBytes = 8 << 10
 
-func ownSyslog(ident, facility string) *syslog {
+func localSyslog(ident, facility string) *syslog {
 	return &syslog{network: "unixgram", address: "/dev/log", ident: ident, facility: facilities[facility]}
 }
 
-// facilities are those that syslog-facility can name, by their numbers in syslog.
+// facilities maps the values of syslog-facility to syslog's codes.
 var facilities = map[string]int{"user": 1, "local0": 16, "local1": 17, "local2": 18, "local3": 19, "local4": 20, "local5": 21, "local6": 22, "local7": 23}
 
-// severity is a level in syslog's numbers.
+// severity converts a log level to a syslog severity.
 func severity(l hclog.Level) int {
 	switch {
 	case l >= hclog.Error:
@@ -170,7 +172,7 @@ func (s *syslog) send(ctx context.Context, lines []line) (done int, err error) {
 
 func (s *syslog) message(l line, host string, now time.Time) []byte {
 	text := bytes.TrimRight(l.text, "\n")
-	text = text[:min(len(text), syslogMost)]
+	text = text[:min(len(text), maxSyslogBytes)]
 	priority, pid := strconv.Itoa(s.facility<<3|severity(l.level)), strconv.Itoa(os.Getpid())
 	if s.network == "udp" {
 		if host == "" {

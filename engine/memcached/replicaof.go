@@ -8,11 +8,11 @@ import (
 	"strings"
 )
 
-// order answers INFO, which tells whom the server follows, and REPLICAOF, which changes that.
+// order handles INFO, which reports the replication role, and REPLICAOF, which changes it.
 func (s *session) order(word string, rest [][]byte) (reply string) {
 	switch {
 	case word == "INFO":
-		text := fmt.Sprintf("config_loads:%d\r\nlease_supported:1\r\n%s", s.e.conf.Loads(), s.e.standing())
+		text := fmt.Sprintf("config_loads:%d\r\nlease_supported:1\r\n%s", s.e.conf.Loads(), s.e.replicationInfo())
 		return fmt.Sprintf("$%d\r\n%s", len(text), text)
 	case len(rest) != 2:
 		return "-ERR wrong number of arguments"
@@ -23,15 +23,15 @@ func (s *session) order(word string, rest [][]byte) (reply string) {
 	if strings.EqualFold(host, "no") && strings.EqualFold(port, "one") {
 		host = ""
 	}
-	s.e.turnTo(host, port)
+	s.e.replicaOf(host, port)
 	return "+OK"
 }
 
-// standing is the reply to INFO, with the field names of Redis.
-func (e *Engine) standing() string {
+// replicationInfo returns the reply to INFO, with the field names of Redis.
+func (e *Engine) replicationInfo() string {
 	var primary string
 	link, offset := "down", uint64(0)
-	if next := e.next.Load(); next != nil { // before the replica: it is that one's by the time that this is nil again
+	if next := e.next.Load(); next != nil { // read first: it is cleared only after e.replica has been replaced
 		primary = *next
 	} else if r := e.replica.Load(); r.follows() {
 		if primary, offset = r.primary, r.log.End(); r.up.Load() {
@@ -44,8 +44,8 @@ func (e *Engine) standing() string {
 	return fmt.Sprintf("role:slave\r\nmaster_host:%s\r\nmaster_port:%s\r\nmaster_link_status:%s\r\nmaster_repl_offset:%d\r\n", host, port, link, offset)
 }
 
-// turnTo makes the server a replica of host, whose items replace its own, or with an empty host a primary. It does not wait for the copy.
-func (e *Engine) turnTo(host, port string) {
+// replicaOf makes the server a replica of host, or a primary if host is empty. It does not wait for the full sync.
+func (e *Engine) replicaOf(host, port string) {
 	e.turning.Lock()
 	defer e.turning.Unlock()
 	var next *string
@@ -54,7 +54,7 @@ func (e *Engine) turnTo(host, port string) {
 		next = &address
 	}
 	e.next.Store(next)
-	e.group.change(func() {
+	e.group.changeRole(func() {
 		if host == "" {
 			e.replicas.open()
 			return

@@ -1,9 +1,10 @@
-// Orphans: primaries that have no replica, and who comes to them.
+// Replica migration: moving a spare replica to a primary that has none.
 
 package cluster
 
-// Volunteer gives the primary to which a replica should move, "" if there is none: the first one that serves slots and has no replica that answers. Of all replicas that one
-// moves whose shard has the most, and of these the one with the lowest id. keep is how many its own primary must have left.
+// Volunteer returns the primary to which replica id should migrate, or "". That is the first primary with slots and no
+// reachable replica. Only one replica migrates: the one with the lowest ID in the shards with the most replicas. keep
+// is the number of replicas that its own primary must retain.
 func (s *State) Volunteer(id string, keep int) (peer string) {
 	own, _ := s.Find(id)
 	if own == nil || own.Leads(id) {
@@ -16,7 +17,7 @@ func (s *State) Volunteer(id string, keep int) (peer string) {
 			continue
 		}
 		if s.IsDown(lead.ID) {
-			return "" // its replicas are needed where they are, and the others too, should the cluster have been cut in two
+			return "" // a failover or a network partition may be in progress, so replicas stay where they are
 		}
 		has := s.replicas(sh)
 		if len(has) == 0 && peer == "" {
@@ -34,7 +35,7 @@ func (s *State) Volunteer(id string, keep int) (peer string) {
 	return peer
 }
 
-// replicas are those of a shard that answer.
+// replicas returns the IDs of a shard's reachable replicas.
 func (s *State) replicas(sh *Shard) (ids []string) {
 	for _, m := range sh.Group.Members {
 		if !sh.Leads(m.ID) && !s.IsDown(m.ID) {
