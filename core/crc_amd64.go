@@ -1,4 +1,4 @@
-// Where there is carry-less multiplication, a key's slot costs a quarter of what the tables take.
+// CRC-16 with carry-less multiplication, four times as fast as the tables.
 
 package core
 
@@ -6,7 +6,7 @@ import "golang.org/x/sys/cpu"
 
 var hasCRC = cpu.X86.HasPCLMULQDQ
 
-// crcFast is crc16 for eight bytes or more; braces tells whether there may be a { among them.
+// crcFast is crc16 for eight bytes or more. braces reports whether they may contain a {.
 //
 //go:noescape
 func crcFast(p []byte) (crc uint16, braces bool)

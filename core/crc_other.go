@@ -1,4 +1,4 @@
-// Elsewhere tables give the slot of a key.
+// Other architectures compute a key's slot with tables.
 
 //go:build !amd64
 

@@ -1,20 +1,20 @@
-// Drawing slots of databases for eviction, in cluster mode.
+// Weighted sampling of slots for eviction in cluster mode.
 
 package core
 
 import "math/rand/v2"
 
-// draws are many slots by chance, as somePlace gives one. A database's slots are numbered behind those of the one before it.
+// draws is a batch of random slots, weighted like those of somePlace. An entry is db*SlotCount + slot.
 type draws struct {
 	slots    []uint32
 	next     int
-	volatile bool // only items with an expiry count
+	volatile bool // only items with a TTL count
 }
 
-// drawnAtOnce is for how many draws the items are counted: 16,384 slots in some 20 µs.
+// drawnAtOnce is the batch size. It amortizes counting the items of 16,384 slots, which takes about 20 µs.
 const drawnAtOnce = 4096
 
-// draw gives a slot of a database; false if there are no items.
+// draw returns a random database and slot, or false if there are no items.
 func (d *draws) draw(s *Store, r *rand.Rand, volatile bool) (db, slot int, ok bool) {
 	if d.next == len(d.slots) || d.volatile != volatile {
 		d.slots, d.next, d.volatile = d.slots[:0], 0, volatile
@@ -28,7 +28,7 @@ func (d *draws) draw(s *Store, r *rand.Rand, volatile bool) (db, slot int, ok bo
 	return at / SlotCount, at % SlotCount, true
 }
 
-// fill draws many slots in one pass: every so many items there is one.
+// fill draws a batch in one pass, by systematic sampling of the items.
 func (d *draws) fill(s *Store, r *rand.Rand) {
 	count := s.Len
 	if d.volatile {
@@ -51,7 +51,7 @@ func (d *draws) fill(s *Store, r *rand.Rand) {
 	r.Shuffle(len(d.slots), func(i, j int) { d.slots[i], d.slots[j] = d.slots[j], d.slots[i] })
 }
 
-// fillFrom draws from one database. left items are passed over before the first draw; it tells how many are left for the next database.
+// fillFrom draws from one database after skipping left items, and returns the number to skip in the next database.
 func (d *draws) fillFrom(s *Store, db int, step, left int64) int64 {
 	for slot := range SlotCount {
 		if s.asideAt(slot) {

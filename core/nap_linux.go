@@ -1,4 +1,4 @@
-// nap: waits of some µs, on Linux.
+// Microsecond sleeps on Linux.
 
 package core
 
@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// nap sleeps with the thread. time.Sleep parks the goroutine, and a loop, which is bound to its thread, needs two others to wake it up again: 1 to 20 ms for 20 µs beside
-// a busy processor.
+// nap puts the thread to sleep. time.Sleep parks the goroutine, and waking an event loop that is locked to its thread
+// involves two other threads, which turns 20 µs into 1 to 20 ms on a busy CPU.
 func nap(d time.Duration) {
 	t := syscall.NsecToTimespec(int64(d))
 	_ = syscall.Nanosleep(&t, nil)

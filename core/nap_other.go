@@ -1,4 +1,4 @@
-// nap: waits of some µs, where there is no system call for it.
+// Microsecond sleeps on systems without nanosleep.
 
 //go:build !linux
 

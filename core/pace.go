@@ -1,4 +1,4 @@
-// Pace: how background work leaves clients the processors and the locks.
+// Pace: throttling of background work in favor of clients.
 
 package core
 
@@ -7,33 +7,35 @@ import (
 	"time"
 )
 
-// Who works for some 100 µs and then sleeps gets a processor at once and keeps it until he sleeps again, so that it is never taken from him while others wait for his locks. A thread
-// of low priority loses it at any moment, and then they wait for as long as the machine is busy.
+// A worker that runs for a few hundred µs and then sleeps is scheduled promptly and is rarely preempted while it holds
+// a lock. A low-priority thread can be preempted at any time, and clients would then wait for its lock for as long as
+// the machine is busy.
 const (
-	paceWork    = 200 * time.Microsecond // in one go
-	paceRest    = 4                      // Pace.Times, if the caller does not choose
-	longestRest = 10 * time.Millisecond  // the clock counts what others did in between as work
-	paceIdle    = 2                      // ms in which no client came, and nobody needs a rest
+	paceWork    = 200 * time.Microsecond // between pauses
+	paceRest    = 4                      // the default of Pace.Times
+	longestRest = 10 * time.Millisecond  // a cap, because time spent preempted counts as work
+	paceIdle    = 2                      // ms without a request after which the worker does not pause
 )
 
-// Pace is the rhythm of one background worker: some work, and a rest if clients are being served.
+// Pace throttles one background worker, which pauses between pieces of work while clients are active.
 type Pace struct {
-	Times  int // rests are so many times as long as work
+	Times  int // the ratio of pause to work
 	s      *Store
 	began  time.Time
-	urgent func() bool // asked before a rest: there is no time for it; nil: never
+	urgent func() bool // reports whether to skip a pause; nil: never
 }
 
-// Pace begins one that leaves the worker a fifth of a processor, unless the caller sets Times.
+// Pace returns a throttle that allows a fifth of a CPU, unless the caller sets Times.
 func (s *Store) Pace() *Pace { return &Pace{Times: paceRest, s: s, began: time.Now()} }
 
-// filled gives a function that tells whether memory has grown by an eighth from here on.
+// filled returns a function that reports whether memory has grown by an eighth since this call.
 func (s *Store) filled() func() bool {
 	mapped := s.mem.Mapped()
 	return func() bool { return s.mem.Mapped() > mapped+mapped/8 }
 }
 
-// Rest is to be called after each small piece of work, with nothing locked. It rests if that is due. false: the store closes.
+// Rest pauses if a pause is due. Call it after each small piece of work, with nothing locked. It returns false once the
+// store is closing.
 func (p *Pace) Rest() bool {
 	if worked := time.Since(p.began); worked >= paceWork {
 		if p.s.now()-p.s.came.Load() >= paceIdle || p.urgent != nil && p.urgent() {

@@ -1,4 +1,4 @@
-// Reservation: how the arena and the Go heap share what the process's resource limits allow.
+// Reservation: dividing the process's resource limits between the arena and the Go heap.
 
 package core
 
@@ -8,15 +8,16 @@ import (
 	"github.com/cachesrv/cachesrv/core/arena"
 )
 
-// A full arena refuses a write, but a Go heap that cannot grow ends the process. So the heap always keeps a part.
+// A full arena only refuses a write, but a Go heap that cannot grow crashes the process, so the heap always keeps a
+// share.
 const (
 	leastHeap  = 32 << 20
-	heapStep   = 64 << 20 // in which the Go heap reserves addresses: less than that is of no use to it
+	heapStep   = 64 << 20 // the unit in which the Go heap reserves address space
 	ampleHeap  = 1 << 30  // for scripts, and long requests and replies
 	leastArena = 4 << 20
 )
 
-// reserve is the size of the arena for these options; 0 is the largest. kept is the length of an existing memory file.
+// reserve returns the size of the arena, 0 for the maximum. kept is the length of an existing memory file.
 func (o *Options) reserve(kept int64) int64 {
 	if o.Reserve != 0 {
 		return o.Reserve
@@ -31,7 +32,7 @@ func (o *Options) reserve(kept int64) int64 {
 	return reservation(min(addresses, private), o.MaxMemory, 0)
 }
 
-// HeapHeadroom is by how much the process's resource limits let the Go heap grow; math.MaxInt64: there are none.
+// HeapHeadroom returns how much the resource limits allow the Go heap to grow; math.MaxInt64 without limits.
 func HeapHeadroom() int64 {
 	addresses, private := arena.Headroom()
 	if addresses != math.MaxInt64 {
@@ -40,7 +41,8 @@ func HeapHeadroom() int64 {
 	return min(addresses, private)
 }
 
-// reservation is the arena's part of free bytes, for data of up to limit bytes (0: any amount) of which kept exist already.
+// reservation returns the arena's share of free bytes, for up to limit bytes of data (0: unlimited), of which kept
+// already exist.
 func reservation(free, limit, kept int64) int64 {
 	if free == math.MaxInt64 {
 		return 0
@@ -54,5 +56,5 @@ func reservation(free, limit, kept int64) int64 {
 	return max(n&^(1<<20-1), leastArena)
 }
 
-// Capacity is the highest memory limit that the arena can honour. Under a higher one, eviction begins here.
+// Capacity returns the highest memory limit that the arena can honor. A higher limit is capped to it.
 func (s *Store) Capacity() int64 { return s.mem.Size() - s.mem.Size()/16 }

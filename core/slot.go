@@ -7,7 +7,8 @@ import (
 	"encoding/binary"
 )
 
-// Slot is the hash slot of a key: CRC-16/XMODEM of its name, or of its hash tag, which is what stands between the first { and the next } if that is not empty.
+// Slot returns a key's hash slot: CRC-16/XMODEM of its hash tag, the non-empty text between the first { and the next },
+// or else of the whole name.
 func Slot(name []byte) int {
 	if hasCRC && len(name) >= 8 {
 		if crc, braces := crcFast(name); !braces {
@@ -22,7 +23,7 @@ func Slot(name []byte) int {
 	return int(crc16(name)) & (SlotCount - 1)
 }
 
-// crcTables[i] is the CRC of a byte with i zeroes behind it, so that eight bytes are looked up at once.
+// crcTables[i] holds the CRC of a byte followed by i zero bytes, for slicing-by-8.
 var crcTables = func() (t [8][256]uint16) {
 	for b := range 256 {
 		crc := uint16(b) << 8
@@ -63,7 +64,7 @@ func (s *Slots) Add(first, last int) {
 	}
 }
 
-// Remove takes out one slot.
+// Remove removes one slot.
 func (s *Slots) Remove(slot int) { s[slot/64] &^= 1 << (slot % 64) }
 
 // Join adds all slots of another set.
@@ -73,14 +74,14 @@ func (s *Slots) Join(o *Slots) {
 	}
 }
 
-// Leave takes all slots of another set away.
+// Leave removes all slots of another set.
 func (s *Slots) Leave(o *Slots) {
 	for i := range s {
 		s[i] &^= o[i]
 	}
 }
 
-// Meets tells whether some slot is in both sets.
+// Meets reports whether the sets intersect.
 func (s *Slots) Meets(o *Slots) bool {
 	for i := range s {
 		if s[i]&o[i] != 0 {
@@ -90,10 +91,10 @@ func (s *Slots) Meets(o *Slots) bool {
 	return false
 }
 
-// Has tells whether a slot is in the set.
+// Has reports whether a slot is in the set.
 func (s *Slots) Has(slot int) bool { return s[slot/64]&(1<<(slot%64)) != 0 }
 
-// some tells whether any of n slots from the first one on is in the set.
+// some reports whether the set contains any of the n slots starting at first.
 func (s *Slots) some(first, n int) bool {
 	for slot := first; slot < first+n; slot++ {
 		if s.Has(slot) {
@@ -103,5 +104,5 @@ func (s *Slots) some(first, n int) bool {
 	return false
 }
 
-// SlotShare is the slots of the i-th of n primaries that have as many each.
+// SlotShare returns the slot range of the i-th of n primaries under an even split.
 func SlotShare(i, n int) (first, last int) { return i * SlotCount / n, (i+1)*SlotCount/n - 1 }

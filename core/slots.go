@@ -1,4 +1,4 @@
-// Hash slots: in cluster mode the slot of a key says in which shard, and there in which keyspace, it lies.
+// Hash slots: in cluster mode, a key's slot determines its shard and its keyspace.
 
 package core
 
@@ -9,31 +9,32 @@ import (
 )
 
 const (
-	// SlotCount is how many hash slots a cluster shares among its nodes.
+	// SlotCount is the number of hash slots in a cluster.
 	SlotCount = 1 << slotBits
 
 	slotBits  = 14
 	slotShift = 64 - slotBits // in cluster mode the slot is the top bits of a key's hash
 
-	// MostSlotted is how many databases a store may have in cluster mode: each takes half a megabyte once all its slots have keys.
+	// MostSlotted is the maximum number of databases in cluster mode. Each takes 0.5 MB once all its slots have keys.
 	MostSlotted = 1024
 
-	// slotShards is the least number of shards in cluster mode: what a wheel keeps of a hash has room for the slots of one shard, see short.
+	// slotShards is the minimum number of shards in cluster mode: the short hash of a wheel entry must have room for a
+	// slot's index within its shard.
 	slotShards = SlotCount >> (32 - table.TagBits)
 )
 
-// A database has one keyspace in every shard, in cluster mode one for every slot: its places. There a place's number is the slot's.
+// A place is the index of a keyspace within its database: the shard's index, or in cluster mode the slot number.
 
-// Slotted tells whether the store is in cluster mode.
+// Slotted reports whether the store is in cluster mode.
 func (s *Store) Slotted() bool { return s.slots != 0 }
 
-// places is how many keyspaces a database has.
+// places returns the number of keyspaces per database.
 func (s *Store) places() int { return len(s.shards) * s.perShard() }
 
-// perShard is how many of them a shard has.
+// perShard returns the number of keyspaces per database in one shard.
 func (s *Store) perShard() int { return int(s.slots) + 1 }
 
-// itemsBeside is the number of items that a key's database has in all slots of its shard.
+// itemsBeside returns the number of items that a database has in all slots of a key's shard.
 func (s *Store) itemsBeside(db int, k Key) (n int64) {
 	first := s.placeOf(k.Hash) &^ int(s.slots)
 	for i := range s.perShard() {
@@ -42,12 +43,14 @@ func (s *Store) itemsBeside(db int, k Key) (n int64) {
 	return n
 }
 
-// short is what a wheel keeps of a key's hash: in cluster mode the place in the shard too.
+// short returns the part of a hash that a wheel entry stores. In cluster mode it includes the slot's index within the
+// shard.
 func (s *Store) short(hash uint64) uint32 {
 	return uint32(hash)&^uint32(s.slots<<table.TagBits) | uint32(hash>>slotShift&s.slots<<table.TagBits)
 }
 
-// CountSlot is the number of items that a database has in a slot, expired ones that were not yet removed included. It takes no lock.
+// CountSlot returns the number of a database's items in a slot, including expired ones that have not been removed. It
+// takes no lock.
 func (s *Store) CountSlot(db, slot int) int { return int(s.countAt(db, slot).items.Load()) }
 
 // InSlot is CountSlot for all databases together.
@@ -60,16 +63,17 @@ func (s *Store) InSlot(slot int) (n int) {
 	return n
 }
 
-// ScanSlot is Scan for one slot: it costs what the slot holds.
+// ScanSlot is Scan for one slot. Its cost is proportional to the slot's size.
 func (t *Tx) ScanSlot(db, slot int, cursor uint64, count int, f func(Item)) uint64 {
 	cursor, _ = t.scanPlace(db, slot, cursor, count, f)
 	return cursor
 }
 
-// EachInSlot is Each for one slot: it costs what the slot holds, or what f has seen when it says false.
+// EachInSlot is Each for one slot. Its cost is proportional to the items visited.
 func (t *Tx) EachInSlot(db, slot int, f func(Item) bool) { t.each(db, slot, 1, f) }
 
-// somePlace is a place by chance; in cluster mode one with more items has more chances: a slot may hold one key or half of all.
+// somePlace returns a random place. In cluster mode it is weighted by item count, since a slot may hold one key or half
+// of them.
 func (s *Store) somePlace(db int) int {
 	if s.slots == 0 {
 		return rand.IntN(len(s.shards))
@@ -86,8 +90,9 @@ func (s *Store) somePlace(db int) int {
 	return 0
 }
 
-// DropSlots empties slots, in all databases, and returns how many items went; their memory is given back before it returns if sync, else in the background. Only inside Exclusive. Nobody but those who
-// observe the keys is told: the caller records it.
+// DropSlots empties slots in all databases and returns the number of items dropped. Their memory is freed before it
+// returns if sync is set, and otherwise in the background. It notifies watchers and observers; the caller records it in
+// the journal. Only inside Exclusive.
 func (t *Tx) DropSlots(slots *Slots, sync bool) (items int) {
 	t.mustBeAlone()
 	t.EndChanges()

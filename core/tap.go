@@ -1,4 +1,4 @@
-// Taps: what workers note of the traffic, for whoever learns from samples of it.
+// Taps: samples of the traffic, for hot key detection and hit ratio prediction.
 
 package core
 
@@ -9,16 +9,16 @@ import (
 	"sync/atomic"
 )
 
-// Use is one use of a key by a command, drawn at random among all. Name is valid until Drain's function returns.
+// Use is a randomly sampled use of a key by a command. Name is valid until Drain's callback returns.
 type Use struct {
 	DB     int
 	Hash   uint64
-	Name   []byte // not more than tapName bytes of it
+	Name   []byte // truncated to tapName bytes
 	Write  bool
-	Weight int64 // how many uses it stands for
+	Weight int64 // the number of uses that the sample represents
 }
 
-// AccessKind is what came of looking a key up, or what was done to it.
+// AccessKind is the result of a lookup, or the kind of a write.
 type AccessKind uint8
 
 const (
@@ -28,40 +28,41 @@ const (
 	Deleted
 )
 
-// Access is what happened to a key that is followed, see Follow. Of several hits since the last Drain, only the first is sure to be told.
+// Access is an event of a key selected by Follow. Repeated hits between two calls of Drain may be reported only once.
 type Access struct {
 	Hash     uint64
 	Kind     AccessKind
-	Size     int64 // of an item that is there: Item.Bytes
+	Size     int64 // Item.Bytes, if the key exists
 	ExpireAt int64
 	At       int64 // Unix ms
 }
 
-// A worker notes into a lane, which it has mostly for itself, so no loop waits for another one. What nobody collects is bounded.
+// Workers record into separate lanes, so that event loops rarely contend. Lanes are bounded in case they are not
+// drained.
 const (
 	tapLanes    = 32
-	tapUses     = 1024 // of a lane, between two calls of Drain
+	tapUses     = 1024 // per lane, between two calls of Drain
 	tapAccesses = 4096 // likewise
 	tapName     = 1024
 	tapRecent   = 64
 )
 
-// taps is nothing but a mask until somebody wants to know.
+// taps is the store's sampling state. The lanes are allocated by Tap.
 type taps struct {
-	follow  atomic.Uint64 // keys whose hash has none of these bits are followed; all bits: none are
+	follow  atomic.Uint64 // a key is followed if its hash has none of these bits; all bits set: no key
 	lanes   atomic.Pointer[[tapLanes]lane]
-	next    atomic.Uint32 // lane
+	next    atomic.Uint32 // assigns lanes round-robin
 	flushes atomic.Int64
 }
 
-// lane is what some workers have noted since the last Drain.
+// lane holds the samples of some workers since the last Drain.
 type lane struct {
-	mu     sync.Mutex // guards the rest; a leaf, also below the shards
-	gap    int64      // uses from one that is drawn to the next, on average
+	mu     sync.Mutex // guards the rest; a leaf lock, which may be taken under a shard's
+	gap    int64      // the mean sampling interval, in uses
 	drawn  int
 	notes                    // being written
-	spare  notes             // what the last Drain has emptied
-	recent [tapRecent]uint64 // hashes of hits that were noted
+	spare  notes             // the buffers of the last Drain, for reuse
+	recent [tapRecent]uint64 // hashes of recently recorded hits
 	_      [64]byte
 }
 
@@ -71,15 +72,15 @@ type notes struct {
 	accesses []Access
 }
 
-// tap is a Tx's part: what costs a branch.
+// tap is the sampling state of a Tx, which keeps the fast path to one branch.
 type tap struct {
-	left   int32 // uses until one is noted
-	lane   uint8 // and one; 0 for none yet
-	gap    int64 // on which left was drawn
+	left   int32 // uses until the next sample
+	lane   uint8 // 1 + the lane's index; 0 until assigned
+	gap    int64 // the interval from which left was drawn
 	follow uint64
 }
 
-// Tap begins to note uses; before that, nothing is noted.
+// Tap starts sampling.
 func (s *Store) Tap() {
 	lanes := new([tapLanes]lane)
 	for i := range lanes {
@@ -88,7 +89,8 @@ func (s *Store) Tap() {
 	s.taps.lanes.CompareAndSwap(nil, lanes)
 }
 
-// Follow has all accesses noted to one in 1<<bits keys, the same ones each time, which with fewer bits are among those of before; negative: to none.
+// Follow records all accesses to a fixed subset of one in 1<<bits keys. The subset for more bits is contained in that
+// for fewer. A negative value follows no keys.
 func (s *Store) Follow(bits int) {
 	mask := uint64(math.MaxUint64)
 	if bits >= 0 {
@@ -97,10 +99,10 @@ func (s *Store) Follow(bits int) {
 	s.taps.follow.Store(mask)
 }
 
-// Flushes is how often a database was emptied: what is known of its keys from Drain is outdated.
+// Flushes returns the number of flushes, each of which invalidates earlier samples.
 func (s *Store) Flushes() int64 { return s.taps.flushes.Load() }
 
-// Drain hands over what was noted since the last time, lane by lane. One goroutine at a time.
+// Drain passes the samples since the last call to f, lane by lane. It must not be called concurrently.
 func (s *Store) Drain(f func(uses []Use, accesses []Access)) {
 	lanes := s.taps.lanes.Load()
 	if lanes == nil {
@@ -122,26 +124,27 @@ func (s *Store) Drain(f func(uses []Use, accesses []Access)) {
 			f(noted.uses, noted.accesses)
 		}
 		l.mu.Lock()
-		l.spare = notes{noted.uses[:0], noted.names[:0], noted.accesses[:0]} // garbage would cost more memory than two sets of them
+		// garbage would take more memory than two sets of buffers
+		l.spare = notes{noted.uses[:0], noted.names[:0], noted.accesses[:0]}
 		l.mu.Unlock()
 	}
 }
 
-// Used tells that a command uses a key. It costs a branch, and some 100 ns for one use in so many that this does not count.
+// Used counts a command's use of a key. It costs a branch, and about 100 ns for the rare use that is sampled.
 func (t *Tx) Used(db int, k Key, write bool) {
 	if t.tap.left--; t.tap.left < 0 {
 		t.noteUse(db, k, write)
 	}
 }
 
-// Looked tells that a client looked a key up, and what was found: what counts as a hit or a miss.
+// Looked records a client's lookup of a key as a hit or a miss.
 func (t *Tx) Looked(k Key, it Item) {
 	if k.Hash&t.tap.follow == 0 {
 		t.noteLook(k.Hash, it)
 	}
 }
 
-// myLane is nil while nobody taps.
+// myLane returns the lane of this Tx, or nil before Tap.
 func (t *Tx) myLane() *lane {
 	lanes := t.s.taps.lanes.Load()
 	if lanes == nil {
@@ -166,7 +169,7 @@ func (t *Tx) noteUse(db int, k Key, write bool) {
 		l.names = append(l.names, k.Name[:min(len(k.Name), tapName)]...)
 		l.uses = append(l.uses, Use{DB: db, Hash: k.Hash, Name: l.names[at:len(l.names):len(l.names)], Write: write, Weight: max(t.tap.gap, 1)})
 	}
-	if l.drawn++; l.drawn > tapUses/2 && l.drawn%(tapUses/8) == 0 { // so many so soon: the traffic is denser than it was
+	if l.drawn++; l.drawn > tapUses/2 && l.drawn%(tapUses/8) == 0 { // the lane is filling too fast, so sample less often
 		l.gap = min(2*l.gap, 1<<20)
 	}
 	t.tap.gap = l.gap
@@ -181,21 +184,21 @@ func (t *Tx) noteLook(hash uint64, it Item) {
 	t.noteAccess(Access{Hash: hash, Kind: Hit, Size: it.Bytes(), ExpireAt: it.ExpireAt()})
 }
 
-// wrote is for the store itself: an item was written.
+// wrote records a write of an item.
 func (t *Tx) wrote(hash uint64, it Item) {
 	if hash&t.tap.follow == 0 {
 		t.noteAccess(Access{Hash: hash, Kind: Written, Size: it.Bytes(), ExpireAt: it.ExpireAt()})
 	}
 }
 
-// deleted is wrote for an item that a client has removed.
+// deleted records a client's deletion of an item.
 func (t *Tx) deleted(hash uint64) {
 	if hash&t.tap.follow == 0 {
 		t.noteAccess(Access{Hash: hash, Kind: Deleted})
 	}
 }
 
-// noteAccess leaves hits out that were noted lately, so that a key which all want does not fill the lane.
+// noteAccess skips recently recorded hits, so that a hot key does not fill the lane.
 func (t *Tx) noteAccess(a Access) {
 	l := t.myLane()
 	if l == nil {

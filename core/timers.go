@@ -1,4 +1,4 @@
-// Timers: when the items of a keyspace expire, and who shares them.
+// Timers: the expiry schedule of one or more keyspaces.
 
 package core
 
@@ -8,17 +8,17 @@ import (
 	"github.com/cachesrv/cachesrv/core/table"
 )
 
-// timers know when the items of a keyspace expire. In cluster mode the slots of a shard share them: most have too few items for a wheel of their own. The shard's
-// mutex guards them.
+// timers schedules the expiry of a keyspace's items. In cluster mode the slots of a shard share one, because most have
+// too few items for a wheel of their own. The shard's mutex guards it.
 type timers struct {
 	wheel   wheel
 	renewal *renewal
-	owed    []uint32    // hashes of items that are due, themselves or parts of them, for the sweeper
-	of      []*keyspace // whose items: a part of shard.spaces
-	enough  int         // entries up to which nobody asks whether the wheel is overgrown
+	owed    []uint32    // hashes of expired items, or items with expired parts, that the sweeper has deferred
+	of      []*keyspace // the keyspaces that share it: a subslice of shard.spaces
+	enough  int         // the number of entries below which overgrown skips its check
 }
 
-// timersOf gives a keyspace its timers, when its first item is to expire.
+// timersOf returns the timers for a keyspace whose first item gets a TTL.
 func (s *Store) timersOf(ks *keyspace, hash uint64) *timers {
 	spaces := s.shards[hash>>s.shift].spaces
 	of := s.sharing(spaces, slices.Index(spaces, ks))
@@ -28,7 +28,7 @@ func (s *Store) timersOf(ks *keyspace, hash uint64) *timers {
 	return &timers{of: of, wheel: wheel{now: s.sweeper.unit(s.clock.Load())}}
 }
 
-// shared is the timers that some of the keyspaces have already, nil if none has.
+// shared returns the timers that one of the keyspaces already has, or nil.
 func shared(of []*keyspace) *timers {
 	for _, ks := range of {
 		if ks != nil && ks.timers != nil {
@@ -38,17 +38,17 @@ func shared(of []*keyspace) *timers {
 	return nil
 }
 
-// sharing is which of a shard's keyspaces share the timers of the one at a position.
+// sharing returns the keyspaces of a shard that share timers with the one at a position.
 func (s *Store) sharing(spaces []*keyspace, at int) []*keyspace {
 	return spaces[at&^int(s.slots):][:s.perShard()]
 }
 
-// space is the keyspace of a wheel's entry, nil if its slot was dropped.
+// space returns the keyspace of a wheel entry, or nil if its slot was dropped.
 func (t *timers) space(hash uint32) *keyspace {
 	return t.of[int(hash>>table.TagBits)&(len(t.of)-1)]
 }
 
-// pop is wheel.pop of the wheel that has something due by unit to.
+// pop is wheel.pop on whichever wheel has entries due by unit to.
 func (t *timers) pop(s *Store, to uint32, buf *[chunkEntries]uint64) (*wheel, []uint64, bool) {
 	if r := t.renewal; r != nil && !r.queued {
 		if entries, ok := r.old.pop(s, to, buf); ok {
@@ -59,7 +59,7 @@ func (t *timers) pop(s *Store, to uint32, buf *[chunkEntries]uint64) (*wheel, []
 	return &t.wheel, entries, ok
 }
 
-// nextUnit is when the first filled slot begins; false if none is.
+// nextUnit returns the start of the earliest non-empty wheel slot, or false if there is none.
 func (t *timers) nextUnit() (unit uint32, ok bool) {
 	_, _, unit, ok = t.wheel.next()
 	if r := t.renewal; r != nil && !r.queued {
@@ -70,7 +70,7 @@ func (t *timers) nextUnit() (unit uint32, ok bool) {
 	return unit, ok
 }
 
-// eachWheel calls f for the wheels that there are; t may be nil.
+// eachWheel calls f for the wheel, and during a renewal also for the old one. t may be nil.
 func (t *timers) eachWheel(f func(w *wheel)) {
 	if t == nil {
 		return

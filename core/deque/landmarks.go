@@ -1,4 +1,4 @@
-// Landmarks: where some nodes of a long deque are, for readers of its middle.
+// Landmarks: a sparse index of a long deque's nodes, for access far from both ends.
 
 package deque
 
@@ -11,19 +11,20 @@ import (
 	"github.com/cachesrv/cachesrv/core/pack"
 )
 
-// A walk to the middle of ten million elements goes through 12,000 nodes, each on a page of its own. So whoever reads far from both ends of a deque for
-// the third time since it changed leaves landmarks: every 16th node and the index of its first element.
+// Reaching the middle of ten million elements traverses 12,000 nodes, each on its own page. So the third such access
+// since the deque last changed builds landmarks: every 16th node, with the index of its first element.
 //
-// They are on the Go heap, a fixed number of deques has them, and any may be forgotten. That they are true is in the deque's root: its mark has 24 bits
-// to spare, in which readers count and then put the landmarks' number. Encode writes zeros there, so every change makes them void.
+// Landmarks are on the Go heap, in a cache for a fixed number of deques, and may be dropped at any time. Their validity
+// is recorded in 24 spare bits of the root's mark, which first count the accesses and then hold the landmarks' number.
+// Encode zeroes these bits, so every change invalidates the landmarks.
 const (
 	landmarkEach = 16
-	landmarkFrom = 256 // nodes to the nearer end, at least, by the average
-	landmarkWalk = 3   // this walk leaves landmarks
+	landmarkFrom = 256 // the minimum estimated distance, in nodes, to the nearer end
+	landmarkWalk = 3   // the traversal that builds landmarks
 	markSpare    = arena.RefBits
 )
 
-// landmarks are true while the root of the deque that begins at head bears their number.
+// landmarks are valid while the root of the deque that starts at head holds their number.
 type landmarks struct {
 	a      *arena.Arena
 	head   arena.Ref
@@ -42,7 +43,8 @@ func landmarkSlot(head arena.Ref) *atomic.Pointer[landmarks] {
 	return &landmarkOf[uint64(head)*0x9e3779b97f4a7c15>>58]
 }
 
-// SeekFrom is Seek for a deque that has not changed since it was opened from root, which nobody else may change meanwhile.
+// SeekFrom is Seek for a deque that is unchanged since it was opened from root. The caller must have exclusive access
+// to root.
 func (d *Deque) SeekFrom(root []byte, index int) Cursor {
 	c := Cursor{d: *d}
 	if r, i := d.locateFrom(root, index); r != 0 {
@@ -51,7 +53,8 @@ func (d *Deque) SeekFrom(root []byte, index int) Cursor {
 	return c
 }
 
-// SetFrom is Set under the same condition. same: the element only took the place of one as long, and root is still true; so are the landmarks.
+// SetFrom is Set under the same conditions. same means that the element replaced one of equal length, so root and the
+// landmarks are still valid.
 func (d *Deque) SetFrom(root []byte, index int, e pack.Elem) (ok, same bool) {
 	r, i := d.locateFrom(root, index)
 	if n := d.node(r); n.kind() == packed {
@@ -64,7 +67,7 @@ func (d *Deque) SetFrom(root []byte, index int, e pack.Elem) (ok, same bool) {
 	return d.setAt(r, i, index, e), false
 }
 
-// locateFrom is locate by landmarks, or one that takes note of a long way in root.
+// locateFrom is locate using landmarks. Without them, it counts a long traversal in root.
 func (d *Deque) locateFrom(root []byte, index int) (r arena.Ref, i int) {
 	if d.nodes < 2*landmarkFrom || min(index, d.Len()-index) < d.Len()/int(d.nodes)*landmarkFrom {
 		return d.locate(index)
@@ -75,16 +78,16 @@ func (d *Deque) locateFrom(root []byte, index int) (r arena.Ref, i int) {
 		if m := landmarkSlot(d.head).Load(); m != nil && m.a == d.a && m.head == d.head && m.len == d.len && m.number == number {
 			return d.locateNear(m, index)
 		}
-		number = 0 // forgotten, or left by a process before this one
+		number = 0 // dropped from the cache, or built by an earlier process
 	}
 	if number++; number == landmarkWalk {
-		number = d.leaveLandmarks()
+		number = d.buildLandmarks()
 	}
 	binary.LittleEndian.PutUint64(root[24:], word&refMask|number<<markSpare)
 	return d.locate(index)
 }
 
-// locateNear goes on from the last landmark before an index.
+// locateNear starts at the last landmark before an index.
 func (d *Deque) locateNear(m *landmarks, index int) (r arena.Ref, i int) {
 	at := sort.SearchInts(m.first, index+1) - 1
 	r, i = m.refs[at], index-m.first[at]
@@ -95,8 +98,8 @@ func (d *Deque) locateNear(m *landmarks, index int) (r arena.Ref, i int) {
 	return r, i
 }
 
-// leaveLandmarks walks over the whole deque and returns the landmarks' number.
-func (d *Deque) leaveLandmarks() (number uint64) {
+// buildLandmarks traverses the whole deque and returns the landmarks' number.
+func (d *Deque) buildLandmarks() (number uint64) {
 	const numbers = 1<<(64-markSpare) - landmarkWalk - 1
 	m := &landmarks{a: d.a, head: d.head, len: d.len, number: landmarkWalk + 1 + landmarksSet.Add(1)%numbers}
 	index := 0

@@ -1,28 +1,29 @@
-// CheckNode: the check of a node that comes from outside.
+// CheckNode: validation of a stream node from an untrusted source.
 
 package stream
 
 import "github.com/cachesrv/cachesrv/core/pack"
 
-// A node begins with the number of entries that are not deleted, the number of those that are, the number of fields that an entry
-// has if it says no other, those fields, and a zero. Then come the entries: flags, id relative to the node's (two numbers),
-// fields and values, or values only with flagSame, and at the end the number of elements that the entry took before.
+// A node starts with the number of live entries, the number of deleted entries, the number of master fields, those
+// fields, and a zero. Each entry then has flags, its ID as two differences from the node's, fields and values (only
+// values with flagSame), and finally the number of its preceding elements.
 
-// NodeCheck is what CheckNode has found.
+// NodeCheck is the result of CheckNode.
 type NodeCheck struct {
 	Live        int
 	Deleted     int64
-	First, Last ID // the first entry that is not deleted, the last of all
+	First, Last ID // the first live entry, and the last entry, live or not
 
 	lp  pack.Listpack
 	at  int
-	bad bool // there were too few elements, or not a number where one is due
+	bad bool // an element was missing, or was not the expected number
 }
 
-// Miscounted is what is wrong with a node whose entries are good; Counted puts that right.
+// Miscounted is the defect of a node with valid entries but wrong counts. Counted repairs it.
 const Miscounted = "a stream node that miscounts its entries"
 
-// CheckNode goes once through a node whose listpack is valid and says what is wrong, "" if nothing is. after is the last id before the node.
+// CheckNode checks a node whose listpack is valid, in one pass, and returns its defect or "". after is the last ID
+// before the node.
 func CheckNode(lp pack.Listpack, id, after ID) (n NodeCheck, wrong string) {
 	n.lp, n.Last = lp, after
 	return n, n.run(id)
@@ -60,7 +61,7 @@ func (n *NodeCheck) entry(node ID, fields int64) string {
 	if n.bad || flags&^(flagDeleted|flagSame) != 0 {
 		return "stream entry without flags and ID"
 	}
-	// Ids have 64 bits without a sign: a great difference looks negative and wraps around to the right one.
+	// IDs are unsigned, so a large difference looks negative and wraps around to the right value.
 	id := ID{node.Ms + uint64(ms), node.Seq + uint64(seq)}
 	if id.Less(node) || !n.Last.Less(id) {
 		return "stream entries out of order"
@@ -85,7 +86,7 @@ func (n *NodeCheck) entry(node ID, fields int64) string {
 	return ""
 }
 
-// Counted is a copy of the node with the right counts.
+// Counted returns a copy of the node with corrected counts.
 func (n *NodeCheck) Counted() pack.Listpack {
 	live, deleted := pack.Number(int64(n.Live)), pack.Number(n.Deleted)
 	lp := pack.Listpack(append(make([]byte, 0, len(n.lp)+2*pack.Size(deleted, live)), n.lp...))
@@ -93,7 +94,7 @@ func (n *NodeCheck) Counted() pack.Listpack {
 	return lp.Splice(from, lp.Skip(from, 2), live, deleted)
 }
 
-// num takes an element that must be a number.
+// num consumes an element that must be a number.
 func (n *NodeCheck) num() int64 {
 	if n.at >= n.lp.End() {
 		n.bad = true
@@ -108,7 +109,7 @@ func (n *NodeCheck) num() int64 {
 	return e.Num
 }
 
-// skip passes n elements.
+// skip consumes n elements.
 func (n *NodeCheck) skip(count int64) {
 	for ; count > 0 && !n.bad; count-- {
 		if n.at >= n.lp.End() {

@@ -1,4 +1,4 @@
-// Producer: which messages it has sent lately, so that one that is sent again is not added again.
+// Idempotent producers: each one's recent messages, so that a retried message is not added twice.
 
 package stream
 
@@ -12,23 +12,25 @@ import (
 	"github.com/cachesrv/cachesrv/core/rank"
 )
 
-// Producers are members of the tree of groups, behind these: they have a greater score. The last member, without a name, is there as soon as one of them has
-// sent something or the stream has a Window of its own. So a stream without producers is as it was before there were any, also in memory files.
+// Producers are stored in the tree of consumer groups, after the groups, by a higher score. The last member has no name
+// and holds the Window; it exists once a producer has sent a message or a window is set. A stream without producers
+// thus keeps its earlier layout, also in memory files.
 const (
 	groupScore    = 0
 	producerScore = 1
 	windowScore   = 2
 )
 
-// Behind the name of a producer's block, little endian: the time of the newest entry that it has sent (64 bits), and the dict of its messages. These have the
-// id of their entry as value, and their number in the stream as expiry: the dict finds the oldest by it.
+// After the name, a producer's block holds, little endian, the time of its newest entry (64 bits) and the dict of its
+// messages. A message's value is its entry ID, and its expiry is its sequence number in the stream, by which the dict
+// finds the oldest.
 const (
 	producerSentAt = 8
 	producerBytes  = producerSentAt + dict.RootBytes
 )
 
-// The block of the window, little endian: seconds, messages (32 bits each), how many messages were remembered so far, how many came again, and which producer
-// is looked at next (64 bits each).
+// The window's block holds, little endian: seconds and messages (32 bits each); the number of messages recorded, the
+// number of duplicates, and the next producer to prune (64 bits each).
 const (
 	windowMessagesAt = 4
 	windowAddedAt    = 8
@@ -37,19 +39,19 @@ const (
 	windowBytes      = 32
 )
 
-// Window is how long messages are remembered, and how many of each producer at most.
+// Window is the retention of messages: for how long, and how many per producer.
 type Window struct{ Seconds, Messages uint32 }
 
-// past tells whether an entry of that time is too old to be remembered.
+// past reports whether an entry of that time is outside the window.
 func (w Window) past(ms, now uint64) bool { return ms < now && now-ms > uint64(w.Seconds)*1000 }
 
-// Producer is a producer of a stream, valid until its messages are forgotten.
+// Producer is a handle to a stream's producer, valid until its messages are dropped.
 type Producer struct {
 	s   *Stream
 	ref arena.Ref
 }
 
-// Message is what a producer has sent, by its own name for it, and the entry that it became.
+// Message maps a producer's message ID to the entry that it created.
 type Message struct {
 	Name []byte
 	ID   ID
@@ -65,7 +67,7 @@ func (s *Stream) windowBlock() []byte {
 	return nil
 }
 
-// Window is the stream's own, or usual if it has none.
+// Window returns the stream's own window, or usual if it has none.
 func (s *Stream) Window(usual Window) Window {
 	if b := s.windowBlock(); b != nil {
 		return Window{binary.LittleEndian.Uint32(b), binary.LittleEndian.Uint32(b[windowMessagesAt:])}
@@ -73,10 +75,10 @@ func (s *Stream) Window(usual Window) Window {
 	return usual
 }
 
-// HasWindow tells whether the stream has a window of its own, as all have for which producers have sent something.
+// HasWindow reports whether the stream has its own window, as every stream with producers does.
 func (s *Stream) HasWindow() bool { return s.windowBlock() != nil }
 
-// SetWindow gives the stream a window of its own. false: the arena is full.
+// SetWindow sets the stream's own window. It returns false if the arena is full.
 func (s *Stream) SetWindow(w Window) bool {
 	b := s.windowBlock()
 	if b == nil {
@@ -105,7 +107,7 @@ func (s *Stream) dropWindow() {
 	}
 }
 
-// Sent counts what the producers of a stream have sent: messages that were remembered so far, and those that came again.
+// Sent returns the number of messages recorded so far, and the number of duplicates.
 func (s *Stream) Sent() (added, again uint64) {
 	if b := s.windowBlock(); b != nil {
 		added, again = binary.LittleEndian.Uint64(b[windowAddedAt:]), binary.LittleEndian.Uint64(b[windowAgainAt:])
@@ -113,14 +115,14 @@ func (s *Stream) Sent() (added, again uint64) {
 	return added, again
 }
 
-// SetSent is for a stream that has a window of its own.
+// SetSent sets those counters. The stream must have its own window.
 func (s *Stream) SetSent(added, again uint64) {
 	b := s.windowBlock()
 	binary.LittleEndian.PutUint64(b[windowAddedAt:], added)
 	binary.LittleEndian.PutUint64(b[windowAgainAt:], again)
 }
 
-// Producers is how many there are, ProducerAt the i-th in the order of names.
+// Producers returns the number of producers. ProducerAt returns the i-th in order of name.
 func (s *Stream) Producers() int { return max(s.groups.Len()-s.Groups()-1, 0) }
 func (s *Stream) ProducerAt(i int) Producer {
 	c := s.groups.Seek(s.Groups() + i)
@@ -131,7 +133,7 @@ func (s *Stream) ProducerAt(i int) Producer {
 func (p Producer) extra() []byte       { return rank.Extra(p.s.a, p.ref, producerBytes) }
 func (p Producer) messages() dict.Dict { return dict.Open(p.s.a, p.extra()[producerSentAt:], dict.Map) }
 
-// keep stores the messages, which had so many bytes before.
+// keep stores the dict of messages, given its previous size in bytes.
 func (p Producer) keep(d *dict.Dict, before int64) {
 	d.Encode(p.extra()[producerSentAt:])
 	p.s.count(int(d.Bytes() - before))
@@ -140,7 +142,7 @@ func (p Producer) keep(d *dict.Dict, before int64) {
 // Name aliases the block.
 func (p Producer) Name() []byte { return rank.Name(p.s.a, p.ref) }
 
-// Len is how many messages are remembered, 0 if all of them are too old.
+// Len returns the number of recorded messages, or 0 if all are outside the window.
 func (p Producer) Len(now int64, w Window) int {
 	if w.past(binary.LittleEndian.Uint64(p.extra()), uint64(now)) {
 		return 0
@@ -149,7 +151,7 @@ func (p Producer) Len(now int64, w Window) int {
 	return d.Len()
 }
 
-// Messages are those that are not too old, in the order in which they came.
+// Messages returns the messages within the window, oldest first.
 func (p Producer) Messages(now int64, w Window) []Message {
 	type numbered struct {
 		Message
@@ -174,10 +176,10 @@ func (p Producer) Messages(now int64, w Window) []Message {
 	return out
 }
 
-// Hash is the owner's hash function: always the same for a stream.
+// Hash is the owner's hash function, which must not change for a stream.
 type Hash func(name []byte) uint64
 
-// Find gives the entry that a producer's message has become, false if that is not known, or was too long ago.
+// Find returns the entry that a message created, or false if the message is unknown or outside the window.
 func (s *Stream) Find(producer, message []byte, now int64, w Window, hash Hash) (id ID, ok bool) {
 	if s.groups.Len() == 0 {
 		return id, false
@@ -195,14 +197,14 @@ func (s *Stream) Find(producer, message []byte, now int64, w Window, hash Hash) 
 	return id, !w.past(id.Ms, uint64(now))
 }
 
-// Again counts a message that Find has found.
+// Again counts a duplicate that Find has detected.
 func (s *Stream) Again() {
 	added, again := s.Sent()
 	s.SetSent(added, again+1)
 }
 
-// Remember notes that a producer's message becomes an entry, whatever it was before. For that it forgets what is too old or too much. false: the arena is full, and
-// the message is not known.
+// Remember records the entry of a message, replacing any earlier record, and prunes messages outside the window. It
+// returns false, without recording the message, if the arena is full.
 func (s *Stream) Remember(producer []byte, m Message, now int64, w Window, hash Hash) bool {
 	if s.windowBlock() == nil && !s.SetWindow(w) {
 		return false
@@ -220,17 +222,17 @@ func (s *Stream) Remember(producer []byte, m Message, now int64, w Window, hash 
 	ok = d.Insert(h, m.Name, name[:], int64(added+1))
 	p.keep(&d, before)
 	if !ok {
-		p.tidy(now, w, hash)
+		p.prune(now, w, hash)
 		return false
 	}
 	s.SetSent(added+1, again)
 	binary.LittleEndian.PutUint64(p.extra(), m.ID.Ms)
-	p.tidy(now, w, hash)
-	s.tidyOthers(now, w, hash)
+	p.prune(now, w, hash)
+	s.pruneOthers(now, w, hash)
 	return true
 }
 
-// Forget takes back what Remember has noted last.
+// Forget undoes the last Remember.
 func (s *Stream) Forget(producer, message []byte, hash Hash) {
 	_, m := s.groups.RankOf(producerScore, producer)
 	if m == 0 {
@@ -256,7 +258,7 @@ func (s *Stream) ForgetAll() {
 	}
 }
 
-// openProducer finds a producer, or makes it; false: the arena is full.
+// openProducer finds or creates a producer. It returns false if the arena is full.
 func (s *Stream) openProducer(name []byte) (Producer, bool) {
 	if _, m := s.groups.RankOf(producerScore, name); m != 0 {
 		return Producer{s, m}, true
@@ -268,7 +270,7 @@ func (s *Stream) openProducer(name []byte) (Producer, bool) {
 	return s.addProducer(name, d)
 }
 
-// addProducer makes a producer of its messages; false, and those are freed: the arena is full.
+// addProducer creates a producer with its messages. If the arena is full, it frees them and returns false.
 func (s *Stream) addProducer(name []byte, d dict.Dict) (Producer, bool) {
 	p := Producer{s, s.newNamed(producerScore, name, producerBytes)}
 	if p.ref != 0 {
@@ -283,8 +285,9 @@ func (s *Stream) addProducer(name []byte, d dict.Dict) (Producer, bool) {
 	return Producer{}, false
 }
 
-// tidy forgets the oldest messages while they are too old or too many. A producer without any is gone: then it is false.
-func (p Producer) tidy(now int64, w Window, hash Hash) bool {
+// prune drops the oldest messages that exceed the window. It removes a producer that has none left, and then returns
+// false.
+func (p Producer) prune(now int64, w Window, hash Hash) bool {
 	d := p.messages()
 	before, some := d.Bytes(), false
 	for d.Len() > 0 {
@@ -305,15 +308,15 @@ func (p Producer) tidy(now int64, w Window, hash Hash) bool {
 	return true
 }
 
-// tidyOthers looks at two producers with every message. So those that send nothing any more go sooner than new ones come.
-func (s *Stream) tidyOthers(now int64, w Window, hash Hash) {
+// pruneOthers prunes two producers per message, so that idle producers are removed faster than new ones appear.
+func (s *Stream) pruneOthers(now int64, w Window, hash Hash) {
 	next := binary.LittleEndian.Uint64(s.windowBlock()[windowNextAt:])
 	for range 2 {
 		n := uint64(s.Producers())
 		if n == 0 {
 			break
 		}
-		if next %= n; s.ProducerAt(int(next)).tidy(now, w, hash) {
+		if next %= n; s.ProducerAt(int(next)).prune(now, w, hash) {
 			next++
 		}
 	}
@@ -325,7 +328,7 @@ func (p Producer) drop() {
 	}
 }
 
-// free frees about budget messages and, when there are none left, the producer: then something of the budget is left.
+// free frees about budget messages, and the producer once it has none. Budget is left over only in that case.
 func (p Producer) free(budget int) (left int) {
 	s, d := p.s, p.messages()
 	before, n := d.Bytes(), d.Len()
@@ -338,7 +341,7 @@ func (p Producer) free(budget int) (left int) {
 	return max(budget-n, 1)
 }
 
-// copyProducers copies the window and the producers; false: the arena is full.
+// copyProducers copies the window and the producers. It returns false if the arena is full.
 func (s *Stream) copyProducers(from *Stream) bool {
 	if from.windowBlock() == nil {
 		return true

@@ -1,4 +1,5 @@
-// What some file systems do not offer: directories that can be synced (many network and shared mounts), locks (NFS without its lock service).
+// Features that some file systems lack: directory sync (many network and shared mounts) and locks (NFS without its lock
+// service).
 
 package vfs
 
@@ -7,10 +8,10 @@ import (
 	"sync"
 )
 
-// Lack is something that a file system does not offer and that the process goes on without, as redis-server does.
+// Lack is a missing file system feature without which the process continues, as redis-server does.
 type Lack struct {
-	Missing string // and what may happen therefore
-	Err     error  // names the file where it was noticed
+	Missing string // the feature, and the risk of running without it
+	Err     error  // names the file on which it was detected
 }
 
 const (
@@ -18,11 +19,11 @@ const (
 	noLocks   = "This file system does not support file locks: a second server cannot be prevented from using this directory."
 )
 
-// lacks is who is told, and what has been told.
+// lacks holds the callback, and what has been reported to it.
 var lacks struct {
 	sync.Mutex
-	tell func(Lack)
-	told map[lackOf]bool
+	report   func(Lack)
+	reported map[lackOf]bool
 }
 
 type lackOf struct {
@@ -30,29 +31,29 @@ type lackOf struct {
 	device  uint64
 }
 
-// OnLack sets who is told what a file system lacks: once for each lack of each file system.
-func OnLack(tell func(Lack)) {
+// OnLack sets the callback for missing features. It is called once per feature and file system.
+func OnLack(report func(Lack)) {
 	lacks.Lock()
 	defer lacks.Unlock()
-	lacks.tell, lacks.told = tell, map[lackOf]bool{}
+	lacks.report, lacks.reported = report, map[lackOf]bool{}
 }
 
-// goOnWithout tells of a lack that was noticed at an open file.
+// goOnWithout reports a missing feature that was detected on an open file.
 func goOnWithout(missing string, f *os.File, err error) {
 	of := lackOf{missing, device(f)}
 	lacks.Lock()
-	tell := lacks.tell
-	news := tell != nil && !lacks.told[of]
-	if news {
-		lacks.told[of] = true
+	report := lacks.report
+	isNew := report != nil && !lacks.reported[of]
+	if isNew {
+		lacks.reported[of] = true
 	}
 	lacks.Unlock()
-	if news {
-		tell(Lack{missing, err})
+	if isNew {
+		report(Lack{missing, err})
 	}
 }
 
-// syncedDir is what the outcome of syncing a directory means: a file system that does not offer it is no fault of the disk.
+// syncedDir filters the result of a directory sync: an unsupported operation is not an I/O error.
 func syncedDir(d *os.File, err error) error {
 	if err == nil || !lacksDirSync(err) {
 		return err

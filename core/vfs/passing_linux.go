@@ -1,4 +1,4 @@
-// Files that pass the system's cache, on Linux.
+// Incremental writeback, which keeps large files out of the page cache, on Linux.
 
 package vfs
 
@@ -9,22 +9,22 @@ import (
 )
 
 const (
-	passStep  = 1 << 20 // what the disk is given at once
-	passAhead = 4 << 20 // so much may wait for it
+	passStep  = 1 << 20 // bytes submitted for writeback at a time
+	passAhead = 4 << 20 // the most bytes under writeback
 )
 
-// passing is how far a file that was opened with Passing has come.
+// passing tracks the writeback of a file that was opened with Passing.
 type passing struct {
 	written, given, safe int64
-	refused              bool // the system does not do this: it writes when it likes, and Sync waits for all of it
+	refused              bool // sync_file_range is unsupported, so Sync flushes everything
 }
 
-// wrote takes note of n more bytes. An error is of bytes that are lost: no later Sync would tell of it again.
+// wrote accounts for n more bytes. An error means data loss, which a later Sync would not report again.
 func (p *passing) wrote(fd int, n int) error {
 	p.written += int64(n)
 	for !p.refused && p.written-p.given >= passStep {
 		err := unix.SyncFileRange(fd, p.given, passStep, unix.SYNC_FILE_RANGE_WRITE)
-		if err != nil && p.given == 0 { // nothing was on its way, so nothing is lost
+		if err != nil && p.given == 0 { // no writeback has started, so nothing is lost
 			p.refused = true
 			return nil
 		}
@@ -33,7 +33,7 @@ func (p *passing) wrote(fd int, n int) error {
 			_ = unix.Fadvise(fd, p.safe, passStep, unix.FADV_DONTNEED)
 			p.safe += passStep
 		}
-		if err != nil && !errors.Is(err, unix.EINTR) { // Sync waits for what an interrupted call did not
+		if err != nil && !errors.Is(err, unix.EINTR) { // Sync completes an interrupted wait
 			return err
 		}
 	}

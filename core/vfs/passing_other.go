@@ -1,4 +1,4 @@
-// Files that pass the system's cache, where there is no call for it.
+// Systems without sync_file_range do no incremental writeback.
 
 //go:build !linux
 
