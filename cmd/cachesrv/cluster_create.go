@@ -1,4 +1,4 @@
-// The sub-command cluster create. Run again after it has failed half way, it does what is missing, or starts over where there is nothing to lose.
+// The subcommand cluster create. If rerun after a partial failure, it resumes, or starts over if no node has data.
 
 package main
 
@@ -52,19 +52,19 @@ If the command fails partway, run it again: it resumes or starts over. A server 
 	return c
 }
 
-// clusterMember is a server of a new cluster: its planned role, and what the server itself says.
+// clusterMember is a server of a new cluster: its planned role and its observed state.
 type clusterMember struct {
 	address string
 	slots   []int          // of a primary
 	primary *clusterMember // of a replica: its primary
 
-	self  *clusterNode
-	known []*clusterNode // all nodes of its cluster
-	keys  int64
-	apart bool // it is on another machine than this program
+	self   *clusterNode
+	known  []*clusterNode // all nodes of its cluster
+	keys   int64
+	remote bool // it is on another host than this program
 }
 
-// planMembers gives every server its role. Primaries come first.
+// planMembers assigns the roles. Primaries come first.
 func planMembers(addresses []string, replicas int) (members []*clusterMember, err error) {
 	for i, at := range addresses {
 		if err := checkAddress(at); err != nil {
@@ -92,7 +92,7 @@ func planMembers(addresses []string, replicas int) (members []*clusterMember, er
 	return members, nil
 }
 
-// spans are slots as people read them.
+// spans formats slots as ranges.
 func spans(slots []int) string {
 	var list []string
 	for pair := range slices.Chunk(ranges(slots), 2) {
@@ -101,7 +101,7 @@ func spans(slots []int) string {
 	return strings.Join(list, ", ")
 }
 
-// keepShares has the primaries keep the slots that they were given before, if each has some, and together these are all, each once.
+// keepShares keeps the primaries' current slots, if each has some and together they cover every slot exactly once.
 func keepShares(members []*clusterMember) {
 	var all []int
 	for _, l := range members {
@@ -123,12 +123,12 @@ func keepShares(members []*clusterMember) {
 	}
 }
 
-// knows tells whether the server is in one cluster with another.
+// knows reports whether two servers are in the same cluster.
 func (l *clusterMember) knows(o *clusterMember) bool {
 	return slices.ContainsFunc(l.known, func(n *clusterNode) bool { return n.id == o.self.id })
 }
 
-// fits tells whether the server has its planned role, or none yet.
+// fits reports whether the server has its planned role, or none yet.
 func (l *clusterMember) fits(first *clusterMember) bool {
 	switch {
 	case len(l.known) > 1 && !l.knows(first):
@@ -139,11 +139,12 @@ func (l *clusterMember) fits(first *clusterMember) bool {
 	return l.primary != nil && l.self.primaryID == l.primary.self.id
 }
 
-// survey looks at all servers before anything is changed. startOver: some have other roles, but none has data, so all can be reset.
+// survey checks all servers before anything is changed. startOver means that some have other roles but none has data,
+// so all can be reset.
 func (s *clusterView) survey(members []*clusterMember) (startOver bool, err error) {
 	at := map[string]string{} // address by id
 	for _, l := range members {
-		if err := s.visit(l); err != nil {
+		if err := s.inspect(l); err != nil {
 			return false, err
 		}
 		if other := at[l.self.id]; other != "" {
@@ -183,8 +184,8 @@ func (s *clusterView) survey(members []*clusterMember) (startOver bool, err erro
 	return true, nil
 }
 
-// visit asks a server what it is.
-func (s *clusterView) visit(l *clusterMember) error {
+// inspect queries a server's state.
+func (s *clusterView) inspect(l *clusterMember) error {
 	c, err := s.dial(l.address)
 	if err != nil {
 		return err
@@ -197,7 +198,7 @@ func (s *clusterView) visit(l *clusterMember) error {
 	if err != nil {
 		return err
 	}
-	l.keys, l.apart = has.total(), c.apart()
+	l.keys, l.remote = has.total(), c.remote()
 	i := slices.IndexFunc(l.known, func(n *clusterNode) bool { return n.self })
 	if i < 0 {
 		return fmt.Errorf("%s did not identify itself in its list of cluster nodes", l.address)
@@ -237,7 +238,7 @@ func (s *clusterView) create(members []*clusterMember) error {
 			s.say("%s is a primary and serves the slots %s", l.address, spans(l.slots))
 		}
 	}
-	meet, err := s.meeting(members)
+	meet, err := s.meetCommand(members)
 	if err == nil {
 		err = forAll(members[1:], func(l *clusterMember) error {
 			if l.knows(members[0]) {
@@ -270,13 +271,13 @@ func (s *clusterView) create(members []*clusterMember) error {
 	return nil
 }
 
-// atOnce is how many servers are told something at the same time.
-const atOnce = 8
+// maxParallel is the number of servers that are contacted concurrently.
+const maxParallel = 8
 
-// forAll does something for all servers, for some of them at the same time.
+// forAll calls do for every server, with bounded concurrency.
 func forAll[S any](servers []S, do func(S) error) error {
 	var all sync.WaitGroup
-	errs, seats := make([]error, len(servers)), make(chan struct{}, atOnce)
+	errs, seats := make([]error, len(servers)), make(chan struct{}, maxParallel)
 	for i, l := range servers {
 		seats <- struct{}{}
 		all.Add(1)
@@ -289,17 +290,17 @@ func forAll[S any](servers []S, do func(S) error) error {
 	return errors.Join(errs...)
 }
 
-// meeting is the request that brings servers into the cluster. It names the node that this program speaks to, as the servers reach it.
-func (s *clusterView) meeting(members []*clusterMember) ([]string, error) {
-	if err := s.look(); err != nil {
+// meetCommand returns the CLUSTER MEET for the seed node, with an address that the other servers can reach.
+func (s *clusterView) meetCommand(members []*clusterMember) ([]string, error) {
+	if err := s.refresh(); err != nil {
 		return nil, err
 	}
 	i := slices.IndexFunc(s.nodes, func(n *clusterNode) bool { return n.self })
 	if i < 0 {
 		return nil, fmt.Errorf("%s did not identify itself in its list of cluster nodes", s.link.address)
 	}
-	host, port, _ := net.SplitHostPort(s.link.conn.RemoteAddr().String()) // MEET takes no names
-	far := slices.IndexFunc(members, func(l *clusterMember) bool { return l.apart })
+	host, port, _ := net.SplitHostPort(s.link.conn.RemoteAddr().String()) // MEET takes no host names
+	far := slices.IndexFunc(members, func(l *clusterMember) bool { return l.remote })
 	if far >= 0 && net.ParseIP(host).IsLoopback() {
 		if host, _, _ = net.SplitHostPort(s.nodes[i].address); net.ParseIP(host) == nil || net.ParseIP(host).IsLoopback() {
 			return nil, fmt.Errorf("%s cannot reach %s: start the latter with --bind='* -::*', and use an address that other hosts can reach", members[far].address, s.link.address)
@@ -308,23 +309,24 @@ func (s *clusterView) meeting(members []*clusterMember) ([]string, error) {
 	return []string{"CLUSTER", "MEET", host, port, s.nodes[i].control}, nil
 }
 
-// createLook is how often is looked whether the cluster is as far as it has to be.
-const createLook = 20 * time.Millisecond
+// createPollInterval is the interval for polling the cluster's progress.
+const createPollInterval = 20 * time.Millisecond
 
-// passing are errors that go away by themselves: the node is joining, or its cluster is electing a leader.
-var passing = []string{"not joined yet", "joining one", "try again", "choosing their leader", "Unknown node"}
+// transientErrors occur while a node is joining or the cluster is electing a Raft leader.
+var transientErrors = []string{"not joined yet", "joining one", "try again", "choosing their leader", "Unknown node"}
 
-// retry sends a command again and again while the node answers with a passing error.
+// retry repeats a command while it fails with a transient error.
 func (s *clusterView) retry(address string, words ...string) error {
-	for begin := time.Now(); ; time.Sleep(createLook) {
+	for begin := time.Now(); ; time.Sleep(createPollInterval) {
 		_, err := s.at(address, words...)
-		if err == nil || time.Since(begin) > clusterPatience || !slices.ContainsFunc(passing, func(text string) bool { return strings.Contains(err.Error(), text) }) {
+		if err == nil || time.Since(begin) > clusterTimeout || !slices.ContainsFunc(transientErrors, func(text string) bool { return strings.Contains(err.Error(), text) }) {
 			return err
 		}
 	}
 }
 
-// spread orders the servers. The first n are the primaries, on as many machines as there are; replicas are on other machines than their primary if that is possible.
+// spread orders the servers. The first n become primaries, spread across hosts; replicas are placed on a different host
+// than their primary where possible.
 func spread(addresses []string, n int) []string {
 	byHost := map[string][]string{}
 	var hosts []string
@@ -344,7 +346,7 @@ func spread(addresses []string, n int) []string {
 		}
 	}
 	hostOf := func(at string) string { host, _, _ := net.SplitHostPort(at); return host }
-	for i := n; i < len(order); i++ { // a replica beside its primary would fail with it
+	for i := n; i < len(order); i++ { // a replica on its primary's host would fail with it
 		for j := i + 1; j < len(order) && hostOf(order[i]) == hostOf(order[i%n]); j++ {
 			if hostOf(order[j]) != hostOf(order[i%n]) {
 				order[i], order[j] = order[j], order[i]
@@ -356,12 +358,12 @@ func spread(addresses []string, n int) []string {
 
 // settle waits until all slots are served.
 func (s *clusterView) settle() error {
-	for begin := time.Now(); ; time.Sleep(createLook) {
+	for begin := time.Now(); ; time.Sleep(createPollInterval) {
 		info, err := s.link.text("CLUSTER", "INFO")
 		if err == nil && strings.Contains(info, "cluster_state:ok") {
 			return nil
 		}
-		if time.Since(begin) > clusterPatience {
+		if time.Since(begin) > clusterTimeout {
 			return errors.Join(errors.New("the cluster does not serve all slots yet: run cachesrv cluster status for details"), err)
 		}
 	}

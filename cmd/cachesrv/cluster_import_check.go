@@ -1,4 +1,4 @@
-// The comparison at the end of an import: the names of all keys, and the values of some.
+// Verification after an import: all key names, and a sample of the values.
 
 package main
 
@@ -15,22 +15,22 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 )
 
-// importCheck compares the slots of both clusters. Keys that have expired may be gone on one side alone, which readers do not see.
+// importCheck compares both clusters slot by slot. It ignores expired keys, which only one side may have removed.
 type importCheck struct {
 	i      *clusterImport
 	fresh  map[string]*clusterLink // by address
 	differ []string
 	dbs    []int // that either side uses
 	db     int   // being compared
-	slots  int   // compared so far, in each database, and what was in them
+	slots  int   // totals compared so far, over all databases
 	keys   int
 	values int
 }
 
-// mostDiffer is how many differences are named.
-const mostDiffer = 10
+// maxDifferences is the number of differing keys that are listed.
+const maxDifferences = 10
 
-// differs takes note of a key.
+// differs records a key that differs.
 func (c *importCheck) differs(name string) {
 	if c.db > 0 {
 		name += fmt.Sprintf(" in database %d", c.db)
@@ -64,7 +64,7 @@ func (i *clusterImport) compare(ctx context.Context, old []*clusterLink) error {
 		}
 	}
 	if len(c.differ) > 0 {
-		return fmt.Errorf("%w in %d keys, such as %q", errDiffer, len(c.differ), c.differ[:min(len(c.differ), mostDiffer)])
+		return fmt.Errorf("%w in %d keys, such as %q", errDiffer, len(c.differ), c.differ[:min(len(c.differ), maxDifferences)])
 	}
 	i.say("%d keys are present, and %d values were compared.", c.keys, c.values)
 	return nil
@@ -81,7 +81,7 @@ func (c *importCheck) link(address string) (*clusterLink, error) {
 	return l, err
 }
 
-// slotsAtOnce is of how many slots a node is asked the names before they are compared.
+// slotsAtOnce is the number of slots whose key names are fetched in one batch.
 const slotsAtOnce = 256
 
 // shard compares the slots of one old node.
@@ -129,11 +129,11 @@ func (c *importCheck) slot(old, fresh *clusterLink, theirs, ours []string) error
 			return err
 		}
 	}
-	want := c.i.check*c.slots/(core.SlotCount*len(c.dbs)) - c.values // as many by now as belong to the slots by now
+	want := c.i.check*c.slots/(core.SlotCount*len(c.dbs)) - c.values // spreads the sample evenly over the slots
 	return c.contents(old, fresh, theirs[:max(0, min(len(theirs), want))])
 }
 
-// slotKeys are the names of the keys of some slots, in order.
+// slotKeys returns the sorted key names of some slots.
 func slotKeys(l *clusterLink, slots []int) (map[int][]string, error) {
 	requests := make([][]string, len(slots))
 	for i, slot := range slots {
@@ -151,7 +151,7 @@ func slotKeys(l *clusterLink, slots []int) (map[int][]string, error) {
 	return keys, err
 }
 
-// names takes note of keys that only one side has, unless they have expired.
+// names records the keys that only one side has, unless they have expired.
 func (c *importCheck) names(old, fresh *clusterLink, a, b []string) error {
 	only := func(l *clusterLink, mine, theirs []string) error {
 		for _, name := range mine {
@@ -171,7 +171,7 @@ func (c *importCheck) names(old, fresh *clusterLink, a, b []string) error {
 	return errors.Join(only(old, a, b), only(fresh, b, a))
 }
 
-// contents compares values as readers see them.
+// contents compares values through read commands.
 func (c *importCheck) contents(old, fresh *clusterLink, names []string) error {
 	for _, name := range names {
 		a, err := content(old, name)
@@ -189,7 +189,8 @@ func (c *importCheck) contents(old, fresh *clusterLink, names []string) error {
 	return nil
 }
 
-// readers are the commands that show a whole value; its parts come in no certain order where pairs says how many belong together.
+// readers are the commands that return a whole value. If pairs is set, the reply is unordered, in groups of that many
+// elements.
 var readers = map[string]struct {
 	words []string
 	parts int

@@ -15,8 +15,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
-// mostUnderWay is how many commands may be unanswered.
-const mostUnderWay = 4096
+// maxInFlight is the maximum number of commands that await a reply.
+const maxInFlight = 4096
 
 type pipeline struct {
 	link *clusterLink
@@ -27,21 +27,21 @@ type pipeline struct {
 	done atomic.Int64 // of them, those that have succeeded
 
 	once   sync.Once
-	broken chan struct{} // closed when the first reply is an error
+	broken chan struct{} // closed at the first error reply
 	err    error         // that reply; set before broken is closed
 }
 
 var errPipelineClosed = errors.New("the connection was closed")
 
 func newPipeline(l *clusterLink, run func(name string, f func())) *pipeline {
-	o := &pipeline{link: l, out: bufio.NewWriterSize(l.conn, 64<<10), busy: make(chan string, mostUnderWay), broken: make(chan struct{})}
+	o := &pipeline{link: l, out: bufio.NewWriterSize(l.conn, 64<<10), busy: make(chan string, maxInFlight), broken: make(chan struct{})}
 	l.patience = 0
 	_ = l.conn.SetDeadline(time.Time{})
 	run("replies of "+l.address, o.read)
 	return o
 }
 
-// read takes the replies until the connection ends.
+// read consumes replies until the connection closes.
 func (o *pipeline) read() {
 	for {
 		reply, err := resp.ReadReply(o.link.in)
@@ -82,7 +82,7 @@ func (o *pipeline) fail(err error) {
 	})
 }
 
-// sendTo is send for a command that belongs to a database.
+// sendTo is send in a given database.
 func (o *pipeline) sendTo(db int, command []byte, what string) error {
 	if db != o.db {
 		o.db = db
@@ -112,7 +112,7 @@ func (o *pipeline) send(command []byte, what string) error {
 	return err
 }
 
-// settle waits until the node has done everything.
+// settle waits for all outstanding replies.
 func (o *pipeline) settle() error {
 	if err := o.out.Flush(); err != nil {
 		return err

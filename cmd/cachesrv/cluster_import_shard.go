@@ -1,4 +1,4 @@
-// importShard: the data of one primary of the old cluster, and its changes, on their way to the new one.
+// importShard: copies one source primary's snapshot and replication stream to the target cluster.
 
 package main
 
@@ -19,16 +19,16 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
-// importShard belongs to one goroutine, run; others read what is atomic.
+// importShard is owned by the goroutine of run. Other goroutines read only the atomic fields.
 type importShard struct {
 	c    *clusterImport
-	node *clusterNode // of the old cluster
+	node *clusterNode // in the source cluster
 	to   map[string]*pipeline
 
 	keys   atomic.Int64  // copied
-	total  atomic.Int64  // that there are, as the old node says
-	offset atomic.Uint64 // up to where its stream has been passed on, and done
-	follow atomic.Bool   // all data has been copied
+	total  atomic.Int64  // keys that the source reports
+	offset atomic.Uint64 // the replication offset that the target has applied
+	follow atomic.Bool   // the snapshot has been copied
 
 	buf   []byte
 	words [][]byte
@@ -37,7 +37,7 @@ type importShard struct {
 	multi bool
 }
 
-// importedChange is a command of the stream, and where it belongs.
+// importedChange is a command of the stream and its destination.
 type importedChange struct {
 	slot, db int
 	command  []byte
@@ -65,7 +65,7 @@ func (s *importShard) run() error {
 		}
 	}()
 	s.c.onEnd(func() { _ = conn.Close() })
-	link := psync.New(conn, func() time.Duration { return importPatience })
+	link := psync.New(conn, func() time.Duration { return importTimeout })
 	user, password := s.c.from.login()
 	a, err := link.Greet(&psync.Hello{User: user, Password: password})
 	if err != nil {
@@ -73,7 +73,7 @@ func (s *importShard) run() error {
 	}
 	done := make(chan struct{})
 	defer close(done)
-	s.c.start("signs of life to "+s.node.address, func() { s.beat(link, done) })
+	s.c.start("signs of life to "+s.node.address, func() { s.sendAcks(link, done) })
 	if err := s.copy(link); err != nil {
 		return err
 	}
@@ -82,8 +82,8 @@ func (s *importShard) run() error {
 	return s.stream(link)
 }
 
-// beat shows the old node that somebody is there, and how far he is.
-func (s *importShard) beat(link *psync.Conn, done <-chan struct{}) {
+// sendAcks periodically acknowledges the replication offset to the source.
+func (s *importShard) sendAcks(link *psync.Conn, done <-chan struct{}) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {
@@ -151,7 +151,7 @@ func (s *importShard) restore(rec *rdb.Record) error {
 	return s.send(importedChange{core.Slot(rec.Key), rec.DB, changelog.AppendCommand(nil, words), describeChange(words)})
 }
 
-// library gives the new nodes a library of functions.
+// library loads a function library on the target nodes.
 func (s *importShard) library(source string) error {
 	for _, n := range s.c.nodes {
 		if n.primary && len(n.slots) > 0 {
@@ -178,7 +178,7 @@ func (s *importShard) send(c importedChange) error {
 	return o.sendTo(c.db, c.command, c.what)
 }
 
-// settle waits until the new nodes have done everything.
+// settle waits until the target nodes have applied everything.
 func (s *importShard) settle() error {
 	for _, o := range s.to {
 		if err := o.settle(); err != nil {
@@ -188,13 +188,13 @@ func (s *importShard) settle() error {
 	return nil
 }
 
-// stream passes changes on until the connection ends.
+// stream forwards changes until the connection closes.
 func (s *importShard) stream(link *psync.Conn) error {
 	read := make([]byte, 64<<10)
 	for {
 		n, err := link.Read(read)
 		s.buf = append(s.buf, read[:n]...)
-		if wrong := s.pass(); wrong != nil {
+		if wrong := s.forward(); wrong != nil {
 			return wrong
 		}
 		if err != nil {
@@ -203,8 +203,8 @@ func (s *importShard) stream(link *psync.Conn) error {
 	}
 }
 
-// pass passes on what is whole.
-func (s *importShard) pass() error {
+// forward forwards the complete commands in the buffer.
+func (s *importShard) forward() error {
 	at := 0
 	for at < len(s.buf) {
 		if s.buf[at] == '\n' {
@@ -232,7 +232,7 @@ func (s *importShard) pass() error {
 	return nil
 }
 
-// command passes one on. A transaction is kept until it is whole; it goes on as one if its keys are in one slot.
+// command forwards one command. A transaction is buffered until EXEC, and stays atomic if its keys are in one slot.
 func (s *importShard) command(raw []byte, words [][]byte) error {
 	switch strings.ToUpper(string(words[0])) {
 	case "PING", "REPLCONF":
@@ -248,7 +248,7 @@ func (s *importShard) command(raw []byte, words [][]byte) error {
 		s.multi = false
 		return s.exec()
 	}
-	slot, err := s.c.passing.Slot(words)
+	slot, err := s.c.transientErrors.Slot(words)
 	if err != nil || slot < 0 {
 		return err
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// keyspace is how many keys a node has, by database; those without any are left out.
+// keyspace is a node's key count by database, without empty databases.
 type keyspace map[int]int64
 
 func (l *clusterLink) keyspace() (keyspace, error) {
@@ -24,7 +24,7 @@ func (l *clusterLink) keyspace() (keyspace, error) {
 	return k, err
 }
 
-// keyspaceAt is keyspace over a connection of its own.
+// keyspaceAt fetches a node's keyspace over a new connection.
 func (s *clusterView) keyspaceAt(address string) (keyspace, error) {
 	l, err := s.dial(address)
 	if err != nil {
@@ -41,7 +41,7 @@ func (k keyspace) total() (keys int64) {
 	return keys
 }
 
-// databasesOf are all that some nodes use, in order.
+// databasesOf returns the databases that any of the nodes uses, sorted.
 func databasesOf(nodes []*clusterLink) (list []int, err error) {
 	for _, l := range nodes {
 		k, err := l.keyspace()
@@ -58,7 +58,7 @@ func databasesOf(nodes []*clusterLink) (list []int, err error) {
 	return list, nil
 }
 
-// use has the requests that follow go to a database.
+// use selects a database for subsequent requests.
 func (l *clusterLink) use(db int) error {
 	if l.db == db {
 		return nil

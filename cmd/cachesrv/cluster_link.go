@@ -1,4 +1,4 @@
-// clusterLink: a connection to one node, for the sub-commands of cluster.
+// clusterLink: a connection to one node, for the cluster subcommands.
 
 package main
 
@@ -21,12 +21,12 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
-// clusterFlags say how nodes are reached.
+// clusterFlags are the connection options.
 type clusterFlags struct {
 	addr, user, password string
 	secure               secureFlags
 
-	patience time.Duration // how long a node may take for an answer; 0: clusterPatience
+	patience time.Duration // the reply timeout; 0: clusterTimeout
 }
 
 func addClusterFlags(c *cobra.Command, addr bool) *clusterFlags {
@@ -41,7 +41,7 @@ func addClusterFlags(c *cobra.Command, addr bool) *clusterFlags {
 	return f
 }
 
-// openNamed opens the view of a cluster from the node that the only word names, as redis-cli takes it, or --addr.
+// openNamed opens a cluster view through the node in the positional argument, as redis-cli does, or in --addr.
 func (f *clusterFlags) openNamed(out io.Writer, words []string) (*clusterView, error) {
 	if len(words) > 0 {
 		f.addr = words[0]
@@ -49,17 +49,17 @@ func (f *clusterFlags) openNamed(out io.Writer, words []string) (*clusterView, e
 	return f.open(out, f.addr)
 }
 
-// clusterLink has one request under way at a time.
+// clusterLink is not safe for concurrent use.
 type clusterLink struct {
 	address  string
 	conn     net.Conn
 	in       *bufio.Reader
-	patience time.Duration // for which nothing may come while an answer is due; 0: for ever
+	patience time.Duration // the read timeout while a reply is outstanding; 0: none
 	db       int           // see use
 }
 
-// clusterPatience is how long a node may take for an answer: it waits for others itself.
-const clusterPatience = 30 * time.Second
+// clusterTimeout is the default reply timeout. It is long because a node may be waiting for other nodes.
+const clusterTimeout = 30 * time.Second
 
 func checkAddress(address string) error {
 	if _, _, err := net.SplitHostPort(address); err != nil {
@@ -68,7 +68,7 @@ func checkAddress(address string) error {
 	return nil
 }
 
-// connect makes a connection on which nothing has been said yet.
+// connect opens a connection without authenticating.
 func (f *clusterFlags) connect(address string) (net.Conn, error) {
 	if err := checkAddress(address); err != nil {
 		return nil, err
@@ -87,7 +87,7 @@ func (f *clusterFlags) connect(address string) (net.Conn, error) {
 	return conn, nil
 }
 
-// login is who the nodes are told it is; without a password nobody.
+// login returns the credentials. Without a password there is no authentication.
 func (f *clusterFlags) login() (user, password string) {
 	if f.password == "" {
 		return f.user, os.Getenv("REDISCLI_AUTH")
@@ -100,7 +100,7 @@ func (f *clusterFlags) dial(address string) (*clusterLink, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &clusterLink{address: address, conn: conn, patience: cmp.Or(f.patience, clusterPatience)}
+	l := &clusterLink{address: address, conn: conn, patience: cmp.Or(f.patience, clusterTimeout)}
 	l.in = bufio.NewReader(l)
 	if user, password := f.login(); password != "" {
 		words := []string{"AUTH", password}
@@ -117,7 +117,7 @@ func (f *clusterFlags) dial(address string) (*clusterLink, error) {
 
 func (l *clusterLink) close() { _ = l.conn.Close() }
 
-// Read reads from the node, whose time for an answer begins anew with all that comes.
+// Read reads from the node, and restarts the timeout.
 func (l *clusterLink) Read(b []byte) (int, error) {
 	if l.patience > 0 {
 		_ = l.conn.SetReadDeadline(time.Now().Add(l.patience))
@@ -125,34 +125,36 @@ func (l *clusterLink) Read(b []byte) (int, error) {
 	return l.conn.Read(b)
 }
 
-// perhapsTLS is the usual reason why a server hangs up at once.
-func (l *clusterLink) perhapsTLS() string {
+// tlsHint suggests TLS, the usual reason why a server closes a new connection.
+func (l *clusterLink) tlsHint() string {
 	if _, secure := l.conn.(*tls.Conn); secure {
 		return ""
 	}
 	return ": it may want --tls"
 }
 
-// apart tells whether the node is on another machine.
-func (l *clusterLink) apart() bool {
+// remote reports whether the node is on another host.
+func (l *clusterLink) remote() bool {
 	here, there := l.conn.LocalAddr().(*net.TCPAddr), l.conn.RemoteAddr().(*net.TCPAddr)
 	return !there.IP.IsLoopback() && !there.IP.Equal(here.IP)
 }
 
-// do sends a request and gives its reply: a string, an int64, nil, or a []any of them. An error reply is an error.
+// do sends a request and returns its reply: a string, an int64, nil, or a []any of them. An error reply is returned as
+// an error.
 func (l *clusterLink) do(words ...string) (any, error) {
 	for begin := time.Now(); ; time.Sleep(50 * time.Millisecond) {
 		replies, err := l.all([][]string{words})
 		switch {
 		case err == nil:
 			return replies[0], nil
-		case !strings.Contains(err.Error(), "LOADING ") || time.Since(begin) > l.patience: // it has just started
+		// retries while the node is loading
+		case !strings.Contains(err.Error(), "LOADING ") || time.Since(begin) > l.patience:
 			return nil, err
 		}
 	}
 }
 
-// all sends requests together, and gives their replies.
+// all pipelines requests and returns their replies.
 func (l *clusterLink) all(requests [][]string) ([]any, error) {
 	var out []byte
 	for _, words := range requests {
@@ -169,14 +171,14 @@ func (l *clusterLink) all(requests [][]string) ([]any, error) {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return nil, fmt.Errorf("%s has not answered %s for %v", l.address, cmp.Or(asked, requests[0][0]), l.patience)
 	case errors.Is(err, io.EOF):
-		return nil, fmt.Errorf("%s closed the connection%s", l.address, l.perhapsTLS())
+		return nil, fmt.Errorf("%s closed the connection%s", l.address, l.tlsHint())
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", l.address, config.Cause(err))
 	}
 	return replies, nil
 }
 
-// text is do for a reply that is one.
+// text is do for a string reply.
 func (l *clusterLink) text(words ...string) (string, error) {
 	reply, err := l.do(words...)
 	s, is := reply.(string)
@@ -186,7 +188,7 @@ func (l *clusterLink) text(words ...string) (string, error) {
 	return s, err
 }
 
-// nodes asks a node for all of its cluster. One that is alone may not know its own address: it is where it was asked.
+// nodes returns the node's view of its cluster. A single node may not know its own address, so the dialed one is used.
 func (l *clusterLink) nodes() ([]*clusterNode, error) {
 	text, err := l.text("CLUSTER", "NODES")
 	if err != nil {
@@ -202,7 +204,7 @@ func (l *clusterLink) nodes() ([]*clusterNode, error) {
 	return list, err
 }
 
-// readReply reads a reply; one that is an error is given as such.
+// readReply reads a reply, and returns an error reply as an error.
 func readReply(in *bufio.Reader) (any, error) {
 	reply, err := resp.ReadReply(in)
 	if refused, is := reply.(resp.Refusal); is {

@@ -1,4 +1,4 @@
-// clusterPlan: what a cluster looks like from outside, and which slots have to move so that all primaries have as many.
+// The cluster's topology as CLUSTER NODES reports it, and the slot migrations that balance it.
 
 package main
 
@@ -12,22 +12,22 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 )
 
-// clusterNode is one as CLUSTER NODES describes it.
+// clusterNode is one line of CLUSTER NODES.
 type clusterNode struct {
 	id, address string
 	name        string // the address with the host name that the node announces
 	control     string // its port for other nodes
-	self        bool   // who describes the cluster
+	self        bool   // the node that was queried
 	primary     bool
 	primaryID   string // of a replica: its primary's id
 	down        bool
 	slots       []int
 
-	keys   int64 // that it has, as count asks
-	silent error // why it has not said so
+	keys   int64 // filled in by count
+	silent error // the error if count could not query it
 }
 
-// readNodes reads CLUSTER NODES.
+// readNodes parses CLUSTER NODES.
 func readNodes(text string) (nodes []*clusterNode, err error) {
 	for line := range strings.Lines(text) {
 		words := strings.Fields(line)
@@ -44,7 +44,7 @@ func readNodes(text string) (nodes []*clusterNode, err error) {
 		if name, _, _ := strings.Cut(more, ","); name != "" {
 			n.name = net.JoinHostPort(name, port)
 		}
-		if strings.Contains(words[2], "noaddr") { // another node is where it was
+		if strings.Contains(words[2], "noaddr") { // another node has taken its address
 			n.address = n.id[:min(8, len(n.id))]
 		}
 		for _, word := range words[8:] {
@@ -70,13 +70,14 @@ func readNodes(text string) (nodes []*clusterNode, err error) {
 	return nodes, nil
 }
 
-// shift is a number of slots that go from one primary to another.
+// shift is a planned migration of slots between two primaries.
 type shift struct {
 	from, to *clusterNode
 	slots    []int
 }
 
-// balance gives the shifts after which every primary has as many slots as any other, or one more. Who leaves gets none, and who is down neither gets nor gives. As few slots as possible move.
+// balance returns the smallest migrations that spread the slots evenly across primaries. Leaving nodes end up with
+// none, and nodes that are down are left unchanged.
 func balance(nodes []*clusterNode, leaving ...string) (list []shift) {
 	var stay []*clusterNode
 	left := map[*clusterNode][]int{}
@@ -96,7 +97,7 @@ func balance(nodes []*clusterNode, leaving ...string) (list []shift) {
 	}
 	slices.SortStableFunc(stay, func(a, b *clusterNode) int { return cmp.Compare(len(b.slots), len(a.slots)) })
 	want := map[*clusterNode]int{}
-	for i, n := range stay { // who has most may keep one more
+	for i, n := range stay { // the primaries with the most slots keep the remainder
 		if want[n] = total / len(stay); i < total%len(stay) {
 			want[n]++
 		}
@@ -117,7 +118,7 @@ func balance(nodes []*clusterNode, leaving ...string) (list []shift) {
 	return list
 }
 
-// ranges writes slots as pairs of first and last.
+// ranges formats slots as pairs of first and last.
 func ranges(slots []int) (words []string) {
 	slots = slices.Sorted(slices.Values(slots))
 	for i := 0; i < len(slots); {

@@ -1,4 +1,4 @@
-// The sub-command cluster rebalance, and how slots are moved.
+// The subcommand cluster rebalance, and running slot migrations.
 
 package main
 
@@ -50,7 +50,7 @@ Unassigned slots, such as those of a lost server that was removed, are assigned 
 	return c
 }
 
-// adopt gives slots that no node serves to the primary with the fewest.
+// adopt assigns unassigned slots to the primary with the fewest.
 func (s *clusterView) adopt() error {
 	served := make([]bool, core.SlotCount)
 	var to *clusterNode
@@ -75,10 +75,10 @@ func (s *clusterView) adopt() error {
 	if err := s.retry(to.address, append([]string{"CLUSTER", "ADDSLOTSRANGE"}, ranges(free)...)...); err != nil {
 		return err
 	}
-	return s.look()
+	return s.refresh()
 }
 
-// shift carries out the moves, one after the other.
+// shift runs the migrations sequentially.
 func (s *clusterView) shift(list []shift) error {
 	for _, one := range list {
 		s.say("Migrating %d slots from %s to %s", len(one.slots), one.from.address, one.to.address)
@@ -100,10 +100,10 @@ func (s *clusterView) shift(list []shift) error {
 	return nil
 }
 
-// await waits until a node does not serve slots any more.
+// await waits until the source no longer owns a migration's slots.
 func (s *clusterView) await(l *clusterLink, one shift) error {
 	for begin := time.Now(); ; time.Sleep(100 * time.Millisecond) {
-		if err := s.look(); err != nil {
+		if err := s.refresh(); err != nil {
 			return err
 		}
 		to, err := s.find(one.to.id)
@@ -120,13 +120,14 @@ func (s *clusterView) await(l *clusterLink, one shift) error {
 		switch why, begun := failedMove(reply); {
 		case why != "":
 			return fmt.Errorf("the slots remain on %s: %s", one.from.address, why)
-		case !begun && time.Since(begin) > clusterPatience:
+		case !begun && time.Since(begin) > clusterTimeout:
 			return fmt.Errorf("the slots remain on %s, which is not participating in the cluster's Raft group", one.from.address)
 		}
 	}
 }
 
-// failedMove gives the reason if the latest move, which comes first, has failed. begun: it is under way.
+// failedMove returns the reason if the latest migration, which is listed first, has failed. begun means that it is
+// running.
 func failedMove(reply any) (why string, begun bool) {
 	list, _ := reply.([]any)
 	if len(list) == 0 {

@@ -1,4 +1,4 @@
-// The sub-command cluster: status, add and remove. Others are in files of their own.
+// The subcommands cluster status, add and remove.
 
 package main
 
@@ -36,7 +36,7 @@ redis-cli --cluster works as well.`,
 	return c
 }
 
-// oneAddress wants the address of a server, and nothing else.
+// oneAddress requires exactly one argument, a server's address.
 func oneAddress(c *cobra.Command, args []string) error {
 	if len(args) == 1 {
 		return nil
@@ -58,18 +58,18 @@ func (f *clusterFlags) open(out io.Writer, address string) (*clusterView, error)
 		return nil, err
 	}
 	s := &clusterView{clusterFlags: f, out: out, link: l}
-	return s, s.look()
+	return s, s.refresh()
 }
 
 func (s *clusterView) say(format string, args ...any) { fmt.Fprintf(s.out, format+"\n", args...) }
 
-// look asks what the cluster looks like now.
-func (s *clusterView) look() (err error) {
+// refresh fetches the current topology.
+func (s *clusterView) refresh() (err error) {
 	s.nodes, err = s.link.nodes()
 	return err
 }
 
-// find gives a node by its address, any name at which it answers, or the start of its id.
+// find returns a node by its address, a host name that reaches it, or a prefix of its ID.
 func (s *clusterView) find(name string) (*clusterNode, error) {
 	is := func(n *clusterNode) bool {
 		return n.address == name || n.name == name || len(name) >= 6 && strings.HasPrefix(n.id, name)
@@ -103,7 +103,7 @@ func clusterStatus() *cobra.Command {
 		Args:  cobra.MaximumNArgs(1),
 	}
 	f := addClusterFlags(c, true)
-	f.patience = 2 * time.Second // whoever looks wants to know who is slow, and not to wait for him
+	f.patience = 2 * time.Second // status should report a slow node, not wait for it
 	c.RunE = func(c *cobra.Command, words []string) error {
 		s, err := f.openNamed(c.OutOrStdout(), words)
 		if err != nil {
@@ -115,7 +115,7 @@ func clusterStatus() *cobra.Command {
 	return c
 }
 
-// count asks all nodes how many keys they have.
+// count fetches the key count of every node.
 func (s *clusterView) count() {
 	_ = forAll(s.nodes, func(n *clusterNode) error {
 		if !n.down {
@@ -170,7 +170,7 @@ func (s *clusterView) status() error {
 		if served < core.SlotCount {
 			wrong = append(wrong, fmt.Sprintf("%d of %d slots are unassigned: run cachesrv cluster rebalance to assign them", core.SlotCount-served, core.SlotCount))
 		}
-	default: // this node may not even know who served what
+	default: // this node may not know the previous owners
 		wrong = append(wrong, "no quorum, so nothing can be decided: a majority of the Raft voters is unreachable. If they are permanently lost, send CLUSTER FAILOVER TAKEOVER to a surviving node")
 	}
 	if len(wrong) > 0 {
@@ -226,18 +226,19 @@ func (s *clusterView) add(address, of string) error {
 		}
 	}
 	l := &clusterMember{address: address}
-	if err := s.visit(l); err != nil {
+	if err := s.inspect(l); err != nil {
 		return err
 	}
-	comes := !slices.ContainsFunc(s.nodes, func(n *clusterNode) bool { return n.id == l.self.id }) // else it has come before, and only its role was missing
+	// otherwise it has joined earlier and only lacks its role
+	comes := !slices.ContainsFunc(s.nodes, func(n *clusterNode) bool { return n.id == l.self.id })
 	if comes {
 		switch {
-		case len(l.known) > 1 || len(l.self.slots) > 0 && l.keys == 0: // a new node has the slots of its keys
+		case len(l.known) > 1 || len(l.self.slots) > 0 && l.keys == 0: // a new node claims the slots of its keys
 			return fmt.Errorf("%s is in another cluster already. CLUSTER RESET, sent to it, takes it out", address)
 		case l.keys > 0:
 			return fmt.Errorf("%s has data, and only an empty server can become part of a cluster", address)
 		}
-		meet, err := s.meeting([]*clusterMember{l})
+		meet, err := s.meetCommand([]*clusterMember{l})
 		if err == nil {
 			err = s.retry(address, meet...)
 		}
@@ -289,7 +290,7 @@ func (s *clusterView) remove(name string) error {
 			return err
 		}
 	}
-	for _, r := range s.nodes { // its replicas follow whoever has fewest
+	for _, r := range s.nodes { // its replicas move to the primary with the fewest
 		if r.primaryID != n.id || r.down {
 			continue
 		}
@@ -306,7 +307,7 @@ func (s *clusterView) remove(name string) error {
 			return err
 		}
 	}
-	if err := s.forget(n); err != nil && len(s.nodes) > 1 { // it may have left without the others knowing
+	if err := s.forget(n); err != nil && len(s.nodes) > 1 { // it may have left without the other nodes noticing
 		return err
 	}
 	s.say("%s has been removed from the cluster", n.address)
@@ -316,7 +317,8 @@ func (s *clusterView) remove(name string) error {
 	return nil
 }
 
-// forget removes a node that is gone. It asks one node after the other, since replicas of the lost node refuse, and first the one that has answered all along: others may hang without the cluster knowing yet.
+// forget removes a node that is down. It tries each node in turn, because the lost node's replicas refuse. The seed
+// node comes first, since others may be unresponsive without being marked as down yet.
 func (s *clusterView) forget(n *clusterNode) error {
 	if _, err := s.link.do("CLUSTER", "FORGET", n.id); err == nil {
 		return nil

@@ -1,4 +1,4 @@
-// The sub-command cluster import: a cluster takes over the data of another one that is in use.
+// The subcommand cluster import: online migration of another cluster's data.
 
 package main
 
@@ -24,19 +24,19 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis"
 )
 
-// importPatience is how long nothing may come from a node before it is given up. It begins to send when it has written a snapshot.
-const importPatience = 10 * time.Minute
+// importTimeout is the read timeout for a source node, which sends nothing until it has written its snapshot.
+const importTimeout = 10 * time.Minute
 
-// clusterImport is one. Each primary of the old cluster has a goroutine, its shard's.
+// clusterImport is a running import, with one goroutine for each source primary.
 type clusterImport struct {
-	from, to *clusterFlags
-	out      io.Writer
-	passing  redis.Passing
-	nodes    []*clusterNode         // of the new cluster
-	owners   [core.SlotCount]string // their addresses
-	shards   []*importShard
-	pause    time.Duration
-	check    int
+	from, to        *clusterFlags
+	out             io.Writer
+	transientErrors redis.Passing
+	nodes           []*clusterNode         // of the target cluster
+	owners          [core.SlotCount]string // their addresses
+	shards          []*importShard
+	pause           time.Duration
+	check           int
 
 	running sync.WaitGroup
 	failed  chan error // of a shard; one element
@@ -87,7 +87,7 @@ func (i *clusterImport) start(name string, f func()) {
 	})
 }
 
-// onEnd has something closed at the end, so that nobody waits for it.
+// onEnd registers a function that closes a resource at the end, to unblock its users.
 func (i *clusterImport) onEnd(f func()) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -124,7 +124,8 @@ func (i *clusterImport) run(ctx context.Context, from string, finish bool, in io
 	if !finish {
 		i.say("Press Enter to cut over.")
 		entered := make(chan struct{})
-		engine.Go("terminal", hclog.Default(), func() { // it ends with the program: nothing interrupts reading from a terminal
+		// ends with the process, since a terminal read cannot be interrupted
+		engine.Go("terminal", hclog.Default(), func() {
 			_, _ = bufio.NewReader(in).ReadString('\n')
 			close(entered)
 		})
@@ -139,10 +140,10 @@ func (i *clusterImport) run(ctx context.Context, from string, finish bool, in io
 			return err
 		}
 	}
-	return i.changeOver(ctx)
+	return i.cutOver(ctx)
 }
 
-// plan finds out who has which slots on both sides.
+// plan fetches the slot owners of both clusters.
 func (i *clusterImport) plan(from string) error {
 	old, err := i.from.open(i.out, from)
 	if err != nil {
@@ -154,10 +155,10 @@ func (i *clusterImport) plan(from string) error {
 		return err
 	}
 	defer fresh.link.close()
-	i.passing, i.nodes = redis.NewPassing(), fresh.nodes
+	i.transientErrors, i.nodes = redis.NewPassing(), fresh.nodes
 	highest := 0 // of the databases in use
 	for _, n := range old.nodes {
-		if !n.primary || len(n.slots) == 0 { // one that has failed may still be listed
+		if !n.primary || len(n.slots) == 0 { // a failed primary may still be listed
 			continue
 		}
 		has, err := old.keyspaceAt(n.address)
@@ -216,7 +217,7 @@ func (i *clusterImport) all(is func(*importShard) bool) bool {
 	return true
 }
 
-// await waits for something, and tells now and then how far the copying is.
+// await waits for a condition, and prints the progress periodically.
 func (i *clusterImport) await(ctx context.Context, doing string, is func() bool) error {
 	tick, told := time.NewTicker(10*time.Millisecond), time.Now()
 	defer tick.Stop()
@@ -240,8 +241,8 @@ func (i *clusterImport) await(ctx context.Context, doing string, is func() bool)
 	return nil
 }
 
-// changeOver has writes to the old cluster wait, copies the last of them, and compares.
-func (i *clusterImport) changeOver(ctx context.Context) error {
+// cutOver pauses writes on the source cluster, copies the remaining changes, and verifies the result.
+func (i *clusterImport) cutOver(ctx context.Context) error {
 	ends := make(map[*importShard]uint64, len(i.shards))
 	until := time.Now().Add(i.pause)
 	var old []*clusterLink

@@ -181,7 +181,7 @@ func (c *comparison) settle() (changed int, err error) {
 func (c *comparison) failure(atLeast string) error {
 	var examples []string
 	for k, what := range c.suspects {
-		if examples = append(examples, k.String()+" "+what); len(examples) == mostDiffer {
+		if examples = append(examples, k.String()+" "+what); len(examples) == maxDifferences {
 			break
 		}
 	}

@@ -1,4 +1,4 @@
-// sockets-from: a unix socket over which another process hands this one listening sockets.
+// sockets-from: a unix socket over which another process passes listening sockets to this one.
 
 package main
 

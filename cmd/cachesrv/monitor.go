@@ -1,4 +1,4 @@
-// Opening what http-port and otlp-endpoint name.
+// Starting the HTTP endpoints and the OTLP exporter.
 
 package main
 
@@ -15,7 +15,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine/monitoring"
 )
 
-// openMonitoring answers over HTTP where http-port and http-bind say, and sends metrics where otlp-endpoint says. The caller closes it before the store.
+// openMonitoring serves HTTP at http-port and http-bind, and exports metrics to otlp-endpoint. The caller closes it
+// before the store.
 func openMonitoring(s *config.Settings, server *engine.Server, personality engine.Engine, log hclog.Logger) (*monitoring.Server, error) {
 	subject := monitoring.Subject{
 		Console: openConsole(s, server, personality, log),
@@ -56,7 +57,7 @@ func openMonitoring(s *config.Settings, server *engine.Server, personality engin
 	return m, nil
 }
 
-// aboutServer is what a collector tells this server from others by, in OpenTelemetry's names.
+// aboutServer returns the OpenTelemetry resource attributes that identify this server.
 func aboutServer(s *config.Settings) map[string]string {
 	about := map[string]string{"service.name": "cachesrv", "service.version": config.Version}
 	if host, err := os.Hostname(); err == nil {
@@ -66,7 +67,7 @@ func aboutServer(s *config.Settings) map[string]string {
 	return about
 }
 
-// httpAddresses are those of a value of bind, each once: what ports they name of their own is for the server's protocol.
+// httpAddresses returns the distinct addresses in bind. It ignores their ports, which belong to the cache protocol.
 func httpAddresses(bind string, port int64) (list []address, err error) {
 	all, err := addresses(bind, port)
 	for _, a := range all {
@@ -82,7 +83,7 @@ func httpAddresses(bind string, port int64) (list []address, err error) {
 	return list, err
 }
 
-// waits is what the server does instead of serving, "" when it serves.
+// waits returns the reason why the server is not serving, or "".
 func waits(server *engine.Server, personality engine.Engine) string {
 	select {
 	case <-server.StopAsked():

@@ -1,4 +1,4 @@
-// Listening elsewhere: bind, port and tls-port change while the server runs.
+// Changing bind, port and tls-port at run time.
 
 package main
 
@@ -13,26 +13,27 @@ import (
 	"github.com/cachesrv/cachesrv/engine"
 )
 
-// place is where a server listens over TCP.
-type place struct {
+// listenConfig is the TCP addresses on which a server listens.
+type listenConfig struct {
 	bind          string
 	port, tlsPort int64
 }
 
-func placeOf(get func(name string) string) place {
+func placeOf(get func(name string) string) listenConfig {
 	port, _ := strconv.ParseInt(get("port"), 10, 64)
 	tlsPort, _ := strconv.ParseInt(get("tls-port"), 10, 64)
-	return place{get("bind"), port, tlsPort}
+	return listenConfig{get("bind"), port, tlsPort}
 }
 
-// mover takes a server from one place to the next.
+// mover moves a server's listeners from one listenConfig to another.
 type mover struct {
 	server *engine.Server
 	greet  engine.TLSConfig // at tls-port
 	log    hclog.Logger
 }
 
-// fixAddress keeps the server where it is if others know it by its address, or have its sockets.
+// fixAddress refuses address changes if other servers know this one by its address, or its sockets belong to another
+// process.
 func fixAddress(s *config.Settings) {
 	var why string
 	switch {
@@ -48,15 +49,15 @@ func fixAddress(s *config.Settings) {
 	s.Fix(why, "bind", "port")
 }
 
-// move has the server listen at another place. Connections stay. The old addresses are closed first: the system lets nobody listen at 0.0.0.0 beside
-// 127.0.0.1. If the new ones cannot be had, the old ones are opened again. It runs under the lock of the settings.
-func (m mover) move(from, to place) error {
+// move reopens the listeners, keeping existing connections. The old ones are closed first, because 0.0.0.0 cannot be
+// bound while 127.0.0.1 is, and are reopened if the new ones fail. It runs under the settings lock.
+func (m mover) move(from, to listenConfig) error {
 	bind, port, tlsPort := from.bind != to.bind, from.port != to.port, from.tlsPort != to.tlsPort
 	plain, secured := bind || port, bind || tlsPort
 	moves := func(a engine.Address) bool {
 		return a.Network() == "tcp" && (a.TLS && secured || !a.TLS && plain)
 	}
-	open := func(p place) (setting string, err error) {
+	open := func(p listenConfig) (setting string, err error) {
 		if plain && p.port != 0 {
 			setting, err = "port", m.open(p.bind, p.port, nil)
 		}
@@ -84,7 +85,7 @@ func (m mover) move(from, to place) error {
 	return &config.Error{Setting: setting, Err: fmt.Errorf("%s: %w", why, err)}
 }
 
-// open opens a port on the addresses of bind. One of them at least has to be there, unless none is named.
+// open listens on a port at the addresses of bind. At least one must be available, unless bind is empty.
 func (m mover) open(bind string, port int64, greet engine.TLSConfig) error {
 	opened, _, err := listenAt(m.server, bind, port, greet)
 	if err == nil && opened == 0 && bind != "" {

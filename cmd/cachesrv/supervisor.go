@@ -35,7 +35,7 @@ type supervisor struct {
 	end      context.CancelFunc
 }
 
-// supervised tells whether systemd waits for messages and the settings allow them.
+// supervised reports whether systemd expects notifications and the settings allow them.
 func supervised(s *config.Settings) bool {
 	mode := s.Get("supervised")
 	return (mode == "systemd" || mode == "auto") && os.Getenv(notifySocket) != ""
@@ -69,7 +69,8 @@ func openSupervisor(s *config.Settings, log hclog.Logger) *supervisor {
 	return v
 }
 
-// tell sends assignments as sd_notify does, one a line. It opens a new socket for each message, since systemd may have restarted.
+// tell sends assignments as sd_notify does, one per line. It opens a new socket for each message, since systemd may
+// have restarted.
 func (v *supervisor) tell(lines ...string) {
 	if v == nil {
 		return
@@ -84,7 +85,7 @@ func (v *supervisor) tell(lines ...string) {
 	}
 }
 
-// ready tells systemd that the start is over, and the process id, in case a script has started the server.
+// ready notifies systemd that startup is complete. It includes the process ID, in case a script started the server.
 func (v *supervisor) ready() {
 	v.tell("READY=1", "STATUS=Ready to accept connections", fmt.Sprint("MAINPID=", os.Getpid()))
 }
@@ -94,7 +95,8 @@ const (
 	moreTime     = 30 * time.Second
 )
 
-// during asks systemd for more time while the server loads or saves, as long as the disk answers. The caller has to call end when it is done.
+// during extends systemd's timeout while the server loads or saves, as long as the disk responds. The caller must call
+// end.
 func (v *supervisor) during(status string, silent func() (time.Duration, string)) (end func()) {
 	if v == nil {
 		return func() {}
@@ -129,7 +131,7 @@ func (v *supervisor) watch(works func(context.Context) bool) {
 	})
 }
 
-// reloading tells systemd of a reload. The caller has to call end when it is done.
+// reloading notifies systemd of a reload. The caller must call end.
 func (v *supervisor) reloading() (end func()) {
 	v.tell("RELOADING=1", fmt.Sprint("MONOTONIC_USEC=", monotonic().Microseconds()))
 	return func() { v.tell("READY=1") }
