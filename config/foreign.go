@@ -1,4 +1,4 @@
-// Names of settings that other servers and versions have: their stock configuration files start this one.
+// Settings of other servers and versions, so that their stock configuration files load.
 
 package config
 
@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// synonyms are other servers' names for settings that there are.
+// synonyms maps other servers' names to our settings.
 var synonyms = map[string]string{
 	"primaryauth": "masterauth", "primaryuser": "masteruser",
 	"commandlog-execution-slower-than": "slowlog-log-slower-than", "commandlog-slow-execution-max-len": "slowlog-max-len",
@@ -30,7 +30,7 @@ func withSynonyms(t *table) *table {
 	return t
 }
 
-// foreign are settings that mean nothing here, one server or version a line.
+// foreign lists the settings that are ignored, one server or version per line.
 var foreign = strings.Fields(`
 	list-max-ziplist-entries list-max-ziplist-value lua-replicate-commands gopher-enabled vm-enabled vm-swap-file vm-max-memory vm-page-size vm-pages vm-max-threads glueoutputbuf
 	hide-user-data-from-log repl-rdb-channel replica-full-sync-buffer-limit max-new-connections-per-cycle max-new-tls-connections-per-cycle cluster-compatibility-sample-ratio lookahead lazyexpire-nested-arbitrary-keys aof-load-corrupt-tail-max-size key-memory-histograms slowlog-entry-max-argc
@@ -38,7 +38,7 @@ var foreign = strings.Fields(`
 	active-client-balancing active-replica allow-rdb-resize-op allow-write-during-load db-s3-object delete-on-evict enable-async-commands enable-async-rehash enable-keydb-fastsync enable-motd enable-pro flash-disable-key-cache force-backlog-disk-reserve force-eviction-percent is-flash-enabled max-snapshot-slip maxclients-reserved maxstorage min-clients-per-thread multi-master multi-master-no-forward multithread-load-enabled overload-protect-percent prefetch-enabled repl-backlog-disk-reserve replica-quorum replica-weighting-factor scratch-file-path semi-ordered-set-bucket-size server-thread-affinity soft-shutdown storage-cache-mode storage-flush-period storage-provider storage-provider-options testmode time-thread-priority tls-rotation use-fork
 	cluster-ping-interval enable-debug-assert loading-process-events-interval-bytes loading-process-events-interval-keys use-exit-on-panic watchdog-period`)
 
-// ofModule tells the settings of modules, which belong to a loadmodule line.
+// ofModule reports whether a setting belongs to a module.
 func ofModule(name string) bool {
 	for _, module := range []string{"search-", "ts-", "bf-", "cf-"} {
 		if strings.HasPrefix(name, module) {
@@ -48,7 +48,7 @@ func ofModule(name string) bool {
 	return strings.Contains(name, ".")
 }
 
-// passOver takes note of a line of another server's file; false: it is nobody's.
+// passOver records a setting of another server as ignored. It returns false for an unknown setting.
 func (s *Settings) passOver(a Assignment) bool {
 	if s.engine != Redis || !slices.Contains(foreign, a.Name) && !ofModule(a.Name) {
 		return false
@@ -57,7 +57,8 @@ func (s *Settings) passOver(a Assignment) bool {
 	return true
 }
 
-// checkPassed gives all settings that mean nothing here one warning. Those of modules are misspelt ones where no module is asked for.
+// checkPassed reports all ignored settings in one warning. A module's setting counts as misspelled if no module is
+// requested.
 func (s *Settings) checkPassed(strict bool) error {
 	if len(s.passed) == 0 {
 		return nil

@@ -1,4 +1,4 @@
-// What is different in our container image: its defaults and variables are those of the common images of redis and memcached.
+// Defaults and environment variables of the container image, which match the common Redis and memcached images.
 
 package config
 
@@ -13,16 +13,17 @@ import (
 	"github.com/cachesrv/cachesrv/config/cgroup"
 )
 
-// EnvImage is set in our image. Elsewhere a variable such as REDIS_PASSWORD is mostly there for a client, and changes nothing.
+// EnvImage is set in our image. Elsewhere, a variable such as REDIS_PASSWORD is usually meant for a client, and is
+// ignored.
 const EnvImage = "CACHESRV_IMAGE"
 
-// imageVariable is one that other images know.
+// imageVariable is an environment variable of another image.
 type imageVariable struct {
 	name    string
 	engine  Engines
 	setting string
 	unit    string // of a bare number
-	instead string // without a setting: what to do. The start ends with it, since the server would not do what was asked for.
+	instead string // advice if there is no such setting; the start then fails, because the request cannot be honored
 }
 
 var imageVariables = []imageVariable{
@@ -45,7 +46,8 @@ var imageVariables = []imageVariable{
 	{name: "MEMCACHED_PASSWORD", engine: Memcached, instead: "write name:password to a file and set CACHESRV_AUTH_FILE to its path"},
 }
 
-// imageDefaults serve every client that reaches the container. Redis keeps below the container's limit of memory, at which the system would end it.
+// imageDefaults accept every client that can reach the container, and keep Redis below the container's memory limit to
+// avoid an OOM kill.
 func imageDefaults(engine Engines, limit int64) map[string]string {
 	d := map[string]string{"bind": "* -::*", "protected-mode": "no"}
 	if engine == Redis && limit > 0 {
@@ -54,7 +56,8 @@ func imageDefaults(engine Engines, limit int64) map[string]string {
 	return d
 }
 
-// ofImage gives the defaults in a container of our image, and the settings that other images' variables mean. Elsewhere there are none.
+// ofImage returns the image's defaults, and the settings that correspond to other images' variables. Outside the image
+// it returns nothing.
 func ofImage(environ []string, engine Engines) (defaults map[string]string, found []Assignment, err error) {
 	values := map[string]string{}
 	for _, entry := range environ {

@@ -1,4 +1,4 @@
-// maxmemory: a size, or a share of the memory that there is.
+// maxmemory: a size, or a percentage of the available memory.
 
 package config
 
@@ -11,13 +11,13 @@ import (
 	"github.com/cachesrv/cachesrv/config/cgroup"
 )
 
-// shareKind is a size in bytes that may be written as a percentage. The value is the bytes: clients that ask for it expect them.
+// shareKind is a size that may be written as a percentage. Its value is in bytes, as clients expect.
 type shareKind struct {
 	memKind
-	whole func() int64 // 100 %; 0: not known
+	whole func() int64 // the size of 100%; 0 if unknown
 }
 
-// memoryHere is the memory of the container, or of the machine.
+// memoryHere returns the memory of the container, or of the machine.
 func memoryHere() int64 { return cgroup.Available(os.DirFS("/")) }
 
 var (

@@ -1,4 +1,4 @@
-// Characters that look like plain ones: web pages and word processors put them into what is copied from there.
+// Unicode characters that resemble ASCII ones, as pasted from web pages and word processors.
 
 package config
 
@@ -7,7 +7,8 @@ import (
 	"unicode"
 )
 
-// Lookalike says which character of a text somebody may take for a blank, a hyphen or a quotation mark, or not see at all; "" if there is none.
+// Lookalike describes a character of a text that is invisible or resembles a space, a hyphen or a quote. It returns ""
+// if there is none.
 func Lookalike(text string) string {
 	for _, r := range text {
 		switch {

@@ -1,4 +1,4 @@
-// What memcached's -l allows in front of an address, and which of its addresses are opened.
+// Parsing memcached's -l: its prefixes, and the addresses to open.
 
 package config
 
@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// CutProtocol takes proto[name]: off the front of an address: the protocol that is spoken there alone, as the setting protocol calls it, or "" without one.
+// CutProtocol removes the prefix proto[name]: from an address, and returns the name as a value of the protocol setting,
+// or "" without the prefix.
 func CutProtocol(word string) (protocol, rest string, err error) {
 	spec, found := strings.CutPrefix(word, "proto[")
 	if !found {
@@ -27,7 +28,7 @@ func CutProtocol(word string) (protocol, rest string, err error) {
 	return "", "", fmt.Errorf("Invalid protocol spec: \"%s\", want ascii, binary or negotiating", name) //nolint:staticcheck // as above
 }
 
-// takeListen adds addresses: -l may come several times, and its argument may be a list. An address that an earlier -l has named is not opened twice.
+// takeListen adds the addresses of a -l, which may be repeated and may be a list. It skips duplicates.
 func takeListen(m *memArgs, arg string) error {
 	list := strings.FieldsFunc(arg, func(r rune) bool { return r == ',' || r == ';' || r == ' ' })
 	for i := range m.plan.Flags {
@@ -42,7 +43,7 @@ func takeListen(m *memArgs, arg string) error {
 	return nil
 }
 
-// ownPorts is for -p 0 where nothing but addresses with ports of their own is left to listen on: the original then runs and listens nowhere, which nobody can want.
+// ownPorts handles -p 0 when only addresses with explicit ports remain. memcached would run without any listener then.
 func (m *memArgs) ownPorts() {
 	if m.last("port") != "0" || m.last("unixsocket") != "" || atoi(m.last("udp-port")) != 0 {
 		return
@@ -67,7 +68,7 @@ func (m *memArgs) ownPorts() {
 	}
 }
 
-// BindHosts are the hosts that a value of bind names, each once and without its port. Those with - in front may be missing.
+// BindHosts returns the distinct hosts in a value of bind, without ports. A leading - marks an optional one.
 func BindHosts(bind string) (hosts []string) {
 	for _, word := range strings.Fields(bind) {
 		port := ownPort(word)
@@ -82,7 +83,8 @@ func BindHosts(bind string) (hosts []string) {
 	return hosts
 }
 
-// bareAddress is an entry of -l without what stands in front of the address, which ends in "]:" or "notls:"; "" if it has no end.
+// bareAddress returns an entry of -l without its prefixes, which end in "]:" or "notls:"; "" if a prefix is
+// unterminated.
 func bareAddress(word string) string {
 	word = strings.TrimPrefix(word, "notls:")
 	for strings.HasPrefix(word, "proto[") || strings.HasPrefix(word, "tag[") {
@@ -95,7 +97,7 @@ func bareAddress(word string) string {
 	return word
 }
 
-// ownPort is the port that an entry of -l names, "" without one.
+// ownPort returns the explicit port of an entry of -l, or "".
 func ownPort(word string) string {
 	word = bareAddress(word)
 	if _, rest, bracketed := strings.Cut(word, "]"); bracketed {

@@ -1,4 +1,4 @@
-// Networks: ranges of addresses, as allow-from names them.
+// Networks: the address ranges of allow-from.
 
 package config
 
@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// mostNetworks is what one list may have: each connection is compared with all of them.
-const mostNetworks = 1000
+// maxNetworks bounds a list, because every connection is checked against all entries.
+const maxNetworks = 1000
 
 // ParseNetwork reads a network such as 10.1.0.0/16, or a single address.
 func ParseNetwork(word string) (netip.Prefix, error) {
@@ -19,7 +19,7 @@ func ParseNetwork(word string) (netip.Prefix, error) {
 			return netip.PrefixFrom(at, at.BitLen()), nil
 		}
 	} else if p, err := netip.ParsePrefix(word); err == nil {
-		if p.Addr().Is4In6() && p.Bits() >= 96 { // an IPv4 network in IPv6's words
+		if p.Addr().Is4In6() && p.Bits() >= 96 { // an IPv4-mapped IPv6 prefix
 			p = netip.PrefixFrom(p.Addr().Unmap(), p.Bits()-96)
 		}
 		if p.Masked() != p {
@@ -31,8 +31,8 @@ func ParseNetwork(word string) (netip.Prefix, error) {
 }
 
 func checkNetworks(list []string) error {
-	if len(list) > mostNetworks {
-		return fmt.Errorf("at most %d networks are allowed, not %d", mostNetworks, len(list))
+	if len(list) > maxNetworks {
+		return fmt.Errorf("at most %d networks are allowed, not %d", maxNetworks, len(list))
 	}
 	for _, word := range list {
 		if _, err := ParseNetwork(word); err != nil {

@@ -27,7 +27,7 @@ func groupRows() []Row {
 	}
 }
 
-// oneWord keeps names apart in the messages that clients are sent.
+// oneWord refuses names with separators, which would be ambiguous in messages to clients.
 func oneWord(name string) error {
 	if strings.ContainsFunc(name, func(r rune) bool { return unicode.IsSpace(r) || !unicode.IsPrint(r) }) {
 		return errors.New("the name must be a single word")

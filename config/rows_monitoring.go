@@ -1,4 +1,4 @@
-// Settings of metrics and health over HTTP, and of where metrics and logs are sent.
+// Settings for the HTTP endpoints, and for exporting metrics and logs.
 
 package config
 
@@ -31,7 +31,7 @@ func monitoringRows() []Row {
 	}
 }
 
-// checkDelivery wants a path, syslog, or an address of a kind that logs can be sent to.
+// checkDelivery requires a path, syslog, or a URL with a supported scheme.
 func checkDelivery(to string) error {
 	if !strings.Contains(to, "://") {
 		return nil
@@ -56,7 +56,8 @@ func checkHeaders(text string) error {
 	return err
 }
 
-// Headers reads a value of otlp-headers. As in the variables of OpenTelemetry's own programs, what a header cannot hold otherwise is written with % and two digits.
+// Headers parses a value of otlp-headers. Special characters are percent-encoded, as in OpenTelemetry's environment
+// variables.
 func Headers(text string) (list [][2]string, err error) {
 	for _, pair := range strings.Split(text, ",") {
 		name, value, found := strings.Cut(pair, "=")
@@ -72,7 +73,7 @@ func Headers(text string) (list [][2]string, err error) {
 	return list, nil
 }
 
-// isToken tells whether a text can be a header's name.
+// isToken reports whether a text is a valid header name.
 func isToken(name string) bool {
 	return name != "" && !strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r >= 0x7f || strings.ContainsRune(`"(),/:;<=>?@[\]{}`, r) })
 }

@@ -22,7 +22,7 @@ func valkeyRows() []Row {
 	}
 }
 
-// oneLine refuses what would become lines of its own in INFO.
+// oneLine refuses line breaks, which would add lines to INFO.
 func oneLine(text string) error {
 	if strings.ContainsFunc(text, unicode.IsControl) {
 		return errors.New("control characters are not allowed")

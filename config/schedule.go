@@ -1,4 +1,4 @@
-// Schedules as in crontab: when something is due next, also in the nights when clocks change.
+// Schedules in crontab syntax, including daylight saving time transitions.
 
 package config
 
@@ -11,13 +11,13 @@ import (
 	"github.com/robfig/cron/v3"
 )
 
-// Schedule tells when something is due after a given time.
+// Schedule returns the next run after a given time.
 type Schedule interface{ Next(time.Time) time.Time }
 
-// Interval is the schedule of "every": so long after the last time.
+// Interval is the schedule "every": a fixed delay after the last run.
 type Interval time.Duration
 
-// Next is so much after a moment, to the second.
+// Next returns the time one interval later, to the second.
 func (d Interval) Next(t time.Time) time.Time {
 	return t.Add(time.Duration(d)).Truncate(time.Second)
 }
@@ -51,8 +51,8 @@ func checkSchedule(text string) error {
 	return err
 }
 
-// parseCron reads a crontab's fields, with a time zone (TZ=Europe/Berlin) in front of them if it is not the system's. The library panics at
-// some texts that are no schedules.
+// parseCron parses crontab fields, optionally preceded by a time zone (TZ=Europe/Berlin). The library panics on some
+// invalid input.
 func parseCron(fields []string) (s Schedule, err error) {
 	defer func() {
 		if recover() != nil {
@@ -93,7 +93,7 @@ func parseCron(fields []string) (s Schedule, err error) {
 	return clockTime{spec, zone}, nil
 }
 
-// sundays writes the seventh day of a week, which is the first one in crontab, as the library knows it.
+// sundays rewrites weekday 7, which crontab accepts for Sunday, for the library.
 func sundays(field string) string {
 	parts := strings.Split(field, ",")
 	for i, part := range parts {
@@ -119,8 +119,9 @@ func sundays(field string) string {
 	return strings.Join(parts, ",")
 }
 
-// clockTime is a schedule at given hours and minutes. As in cron, what falls into an hour that a clock skips is due when it has, and an hour
-// that comes twice counts once. Schedules with a * for the hour or the minute follow the time that passes instead.
+// clockTime is a schedule with fixed hours and minutes. As in cron, a run in a skipped hour happens right after the
+// transition, and a run in a repeated hour happens once. Schedules with * for the hour or the minute follow elapsed
+// time instead.
 type clockTime struct {
 	spec *cron.SpecSchedule
 	zone *time.Location
@@ -131,10 +132,10 @@ func (c clockTime) Next(t time.Time) time.Time {
 	if zone == time.Local {
 		zone = t.Location()
 	}
-	// The library looks for the next time on a clock that is never changed.
+	// The library searches in a zone without transitions.
 	spec := *c.spec
 	spec.Location = time.UTC
-	for shown := face(t.In(zone)); ; {
+	for shown := wallClock(t.In(zone)); ; {
 		shown = spec.Next(shown)
 		if shown.IsZero() {
 			return shown
@@ -145,17 +146,17 @@ func (c clockTime) Next(t time.Time) time.Time {
 	}
 }
 
-// face is what a clock shows, as a time in UTC.
-func face(t time.Time) time.Time {
+// wallClock returns a time's local reading as a time in UTC.
+func wallClock(t time.Time) time.Time {
 	return time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), time.UTC)
 }
 
-// firstShown is the first moment when a clock of the zone shows a time, or has skipped it.
+// firstShown returns the first instant at which a zone's wall clock reaches or skips a reading.
 func firstShown(shown time.Time, zone *time.Location) time.Time {
 	at := time.Date(shown.Year(), shown.Month(), shown.Day(), shown.Hour(), shown.Minute(), shown.Second(), 0, zone)
 	begin, end := at.ZoneBounds()
-	switch got := face(at); {
-	case got.Before(shown): // skipped, and this is on the near side
+	switch got := wallClock(at); {
+	case got.Before(shown): // the reading is skipped, and got precedes the transition
 		return end
 	case got.After(shown):
 		return begin

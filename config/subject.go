@@ -7,7 +7,7 @@ import "strings"
 // Subject is a group of settings.
 type Subject struct{ Name, Title, Doc string }
 
-// Subjects are all of them, in the order in which people need them.
+// Subjects lists all subjects, the most commonly needed first.
 var Subjects = []Subject{
 	{"server", "Server", "addresses, connections, process, logging"},
 	{"memory", "Memory", "the memory limit, eviction, expiry"},
@@ -25,7 +25,7 @@ var Subjects = []Subject{
 	{"others", "Others", "signals, lazy freeing, syslog"},
 }
 
-// about sets the subject of a family's rows. Some rows belong to another one, which their names tell.
+// about sets the subject of a family's rows, except for rows whose names place them in another.
 func about(subject string, rows []Row) []Row {
 	for i := range rows {
 		r := &rows[i]
@@ -42,10 +42,10 @@ func about(subject string, rows []Row) []Row {
 	return rows
 }
 
-// Brief is a setting in one sentence, with its default.
+// Brief returns a setting's description in one sentence, with its default.
 func (r *Row) Brief() string { return r.sentence() + defaultNote(r) }
 
-// sentence is the first one of what is written about a setting.
+// sentence returns the first sentence of a setting's description.
 func (r *Row) sentence() string {
 	first, _, _ := strings.Cut(r.Doc, ". ")
 	return strings.TrimSuffix(strings.ReplaceAll(first, "`", ""), ".")

@@ -1,4 +1,4 @@
-// TOML by its expressions, which keep what is written.
+// Reading TOML expression by expression, which preserves the values as written.
 
 package config
 
@@ -14,7 +14,7 @@ import (
 type tomlFile struct{}
 
 func (tomlFile) Decode(text []byte, into map[string]any) error {
-	if err := toml.Unmarshal(text, &map[string]any{}); err != nil { // the parser below looks at one line at a time
+	if err := toml.Unmarshal(text, &map[string]any{}); err != nil { // the parser below checks only one line at a time
 		return tomlMistake(err, string(text))
 	}
 	var p unstable.Parser
@@ -66,7 +66,7 @@ func tomlScalar(n *unstable.Node) *entry {
 	return &entry{text: string(n.Data), quoted: n.Kind == unstable.String, tree: n.Kind == unstable.InlineTable || n.Kind == unstable.Array}
 }
 
-// tomlMistake finds the line of an error, and says what is mostly wrong there: text without quotes.
+// tomlMistake locates an error, and hints at the usual cause: an unquoted string.
 func tomlMistake(err error, text string) error {
 	wrong := &misplaced{0, strings.TrimPrefix(err.Error(), "toml: ")}
 	var placed interface{ Position() (line, column int) }

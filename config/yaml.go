@@ -1,4 +1,4 @@
-// YAML by its nodes, which keep what is written.
+// Reading YAML as nodes, which preserves the values as written.
 
 package config
 
@@ -54,14 +54,14 @@ func (yamlFile) Decode(text []byte, into map[string]any) error {
 	}
 }
 
-// What YAML keeps for itself at the beginning of a value. It is not repeated in the message: it may be a password.
+// Characters that YAML reserves at the start of a value. Messages do not quote the value, which may be a password.
 var (
 	errTag     = errors.New("begins with !, which makes it a tag of YAML; a text that begins so stands in quotes")
 	errShared  = errors.New("begins with & or *, which makes it an anchor or alias of YAML; a text that begins so stands in quotes")
 	errComment = errors.New("is empty, because # begins a comment; a text that begins so stands in quotes")
 )
 
-// isWord tells a value that YAML takes for a comment (#word) from a remark (# a word).
+// isWord distinguishes a value that YAML takes for a comment (#word) from a real comment (# a word).
 func isWord(comment string) bool {
 	return len(comment) > 1 && !strings.ContainsAny(comment[1:2], " \t#")
 }
@@ -89,14 +89,14 @@ func yamlScalar(n *yaml.Node, lines []string) *entry {
 	e.text, e.null = n.Value, n.ShortTag() == "!!null" && !e.shared
 	e.quoted = n.Style&(yaml.DoubleQuotedStyle|yaml.SingleQuotedStyle|yaml.LiteralStyle|yaml.FoldedStyle) != 0
 	tagged := n.Style&yaml.TaggedStyle != 0
-	own := strings.HasPrefix(n.ShortTag(), "!!") && n.ShortTag() != "!!binary" // !!str and its kin say what is so anyway
+	own := strings.HasPrefix(n.ShortTag(), "!!") && n.ShortTag() != "!!binary" // standard tags such as !!str change nothing
 	if tagged && (!own || n.Value == "" && !e.quoted) || !tagged && firstOf(n, lines) == '!' {
 		e.err = errTag
 	}
 	return e
 }
 
-// firstOf gives the character that a value begins with in the file.
+// firstOf returns the first character of a value in the file.
 func firstOf(n *yaml.Node, lines []string) rune {
 	if n.Line < 1 || n.Line > len(lines) {
 		return 0
@@ -113,7 +113,7 @@ var (
 	anchorInError = regexp.MustCompile(`unknown anchor '(.*)' referenced`)
 )
 
-// yamlMistake finds the line that an error of the library is about. The name of an anchor may be a password: it is not repeated.
+// yamlMistake locates an error of the library. It does not quote an anchor's name, which may be a password.
 func yamlMistake(err error, lines []string) error {
 	text := strings.TrimSpace(strings.TrimPrefix(err.Error(), "yaml: "))
 	text, _, _ = strings.Cut(text, "\n")

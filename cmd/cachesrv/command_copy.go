@@ -143,7 +143,7 @@ func (j *copyJob) run(ctx context.Context, follow bool, in io.Reader) error {
 	return j.compare(ctx)
 }
 
-// check refuses, before anything is written, what cannot end well.
+// check validates both sides before anything is written.
 func (j *copyJob) check() error {
 	for _, id := range j.from.runIDs {
 		if id != "" && slices.Contains(j.to.runIDs, id) {
@@ -209,7 +209,7 @@ func (j *copyJob) copyKeys(ctx context.Context) error {
 func (j *copyJob) follow(ctx context.Context, in io.Reader) error {
 	j.say("Following changes. Stop the writers of the source, then press Enter.")
 	entered := make(chan struct{})
-	engine.Go("terminal", hclog.Default(), func() { // it ends with the program: nothing interrupts reading from a terminal
+	engine.Go("terminal", hclog.Default(), func() { // ends with the process, since a terminal read cannot be interrupted
 		_, _ = bufio.NewReader(in).ReadString('\n')
 		close(entered)
 	})

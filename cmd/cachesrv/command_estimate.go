@@ -1,4 +1,4 @@
-// The sub-command estimate: what a cache will need.
+// The subcommand estimate: capacity planning.
 
 package main
 
@@ -16,7 +16,7 @@ import (
 	"github.com/cachesrv/cachesrv/config"
 )
 
-// estimateFlags are the words of the command line.
+// estimateFlags are the command's flags.
 type estimateFlags struct {
 	engine, keys, valueSize, kind, requests, host string
 	keySize, elements, replicas, spare            int
@@ -90,7 +90,7 @@ or           %s, each with %s of memory and %s
 	return err
 }
 
-// count writes a number of things.
+// count formats a count with its noun.
 func count(n int, thing string) string {
 	switch {
 	case n == 1:
@@ -101,7 +101,7 @@ func count(n int, thing string) string {
 	return fmt.Sprintf("%d %ss", n, thing)
 }
 
-// read makes sense of the flags.
+// read parses and validates the flags.
 func (f *estimateFlags) read() (d estimate.Data, l estimate.Load, err error) {
 	d = estimate.Data{Engine: config.Redis, Type: f.kind, KeySize: f.keySize, Elements: f.elements, Expire: f.expire}
 	switch f.engine {
@@ -145,7 +145,7 @@ func (f *estimateFlags) read() (d estimate.Data, l estimate.Load, err error) {
 	return d, l, nil
 }
 
-// amount reads a number with k, m or b behind it.
+// amount parses a number with an optional suffix k, m or b.
 func amount(flag, text string) (float64, error) {
 	digits, unit := text, 1.0
 	if n := len(text); n > 0 {
@@ -165,7 +165,7 @@ func amount(flag, text string) (float64, error) {
 	return n * unit, nil
 }
 
-// memoryText writes bytes for people.
+// memoryText formats a size for display.
 func memoryText(n int64) string {
 	if n < 10<<30 {
 		return fmt.Sprintf("%.0f MB", float64(n)/(1<<20))

@@ -106,7 +106,7 @@ func manualPage(c *cobra.Command) string {
 // page is roff with the macros of man(7).
 type page struct{ strings.Builder }
 
-// roffText keeps text from being read as roff: a minus is no hyphen, and a full stop or quotation mark that begins a line no macro.
+// roffText escapes text for roff: minus signs, and a period or quote that would start a macro.
 func roffText(text string) string {
 	text = strings.NewReplacer(`\`, `\e`, "-", `\-`).Replace(text)
 	lines := strings.Split(text, "\n")
@@ -132,7 +132,7 @@ func (p *page) item(name, text string) {
 
 func (p *page) verbatim(text string) { fmt.Fprintf(p, ".nf\n%s\n.fi\n", roffText(text)) }
 
-// settings lists those that work, by subject.
+// settings lists the settings that have an effect, by subject.
 func (p *page) settings() {
 	for _, s := range config.Subjects {
 		rows := slices.DeleteFunc(slices.Clone(config.Rows()), func(r *config.Row) bool {

@@ -1,4 +1,4 @@
-// The sub-command ping: a health check of a server of either personality, by its exit status.
+// The subcommand ping: a health check for both engines, reported by the exit status.
 
 package main
 
@@ -20,7 +20,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/certs"
 )
 
-// pingPatience is how long a healthy server may take in all.
+// pingPatience is the timeout of the whole check.
 const pingPatience = 5 * time.Second
 
 func pingCommand() *cobra.Command {
@@ -58,17 +58,17 @@ server, its flags are detected automatically.`,
 	return c
 }
 
-// ping is one question to one server.
+// ping is one health check of one server.
 type ping struct {
 	network, address string
 	memcached        bool
-	either           bool // nothing says which protocol the address speaks: its answer does
+	either           bool // the protocol is unknown, and is detected from the reply
 	binary           bool // memcached's binary protocol
 	password         string
 	secure           *tls.Config // nil: without TLS
 }
 
-// pingOf finds the server that the settings are of, or takes the address that was given.
+// pingOf returns the check for the given address, or for the server that the settings describe.
 func pingOf(s *config.Settings, args []string) (*ping, error) {
 	p := &ping{network: "tcp", memcached: s.Engine() == config.Memcached}
 	p.binary = p.memcached && (s.Bool("enable-sasl") || s.Get("protocol") == "binary")
@@ -123,7 +123,7 @@ func pingOf(s *config.Settings, args []string) (*ping, error) {
 	return p, nil
 }
 
-// reachable is where a server on all addresses is found.
+// reachable replaces a wildcard address with one that can be dialed.
 func reachable(hostPort string) string {
 	host, port, _ := net.SplitHostPort(hostPort)
 	switch host {
@@ -135,8 +135,8 @@ func reachable(hostPort string) string {
 	return net.JoinHostPort(host, port)
 }
 
-// pingTLS shows the server's own certificate, for servers that want one of their clients. On this machine, where certificates name other hosts than localhost, none is
-// asked for.
+// pingTLS presents the server's own certificate, in case it requires one from clients. It skips verification on this
+// host, since certificates rarely name localhost.
 func pingTLS(s *config.Settings, address string) (*tls.Config, error) {
 	host, _, _ := net.SplitHostPort(address)
 	ip := net.ParseIP(host)
@@ -155,7 +155,7 @@ func pingTLS(s *config.Settings, address string) (*tls.Config, error) {
 		if key == "" {
 			key = cert
 		}
-		// Without the certificate the server will say what it thinks of that.
+		// If the certificate cannot be loaded, a server that requires one reports the error.
 		if pair, err := certs.Pair(in(cert), in(key)); err == nil {
 			c.Certificates = []tls.Certificate{pair}
 		}
@@ -170,7 +170,7 @@ func pingTLS(s *config.Settings, address string) (*tls.Config, error) {
 	return c, nil
 }
 
-// ask gives what the server answered when it works.
+// ask returns the reply of a healthy server.
 func (p *ping) ask() (string, error) {
 	d := net.Dialer{Timeout: pingPatience}
 	conn, err := d.Dial(p.network, p.address)
@@ -223,7 +223,7 @@ func redisSays(answer string) error {
 	return fmt.Errorf("unexpected reply %q", strings.TrimPrefix(answer, "-"))
 }
 
-// memcachedWorks judges the answer to version. A server that wants to know first who asks works too.
+// memcachedWorks checks the reply to version. A server that demands authentication is healthy too.
 func memcachedWorks(answer string, err error) (string, error) {
 	switch {
 	case err != nil:
@@ -236,7 +236,7 @@ func memcachedWorks(answer string, err error) (string, error) {
 	return "", fmt.Errorf("unexpected reply %q", answer)
 }
 
-// binaryWorks asks for the version in a frame. Any answer in a frame will do: it may say that a password comes first.
+// binaryWorks sends a binary version request. Any binary response counts as healthy, including an authentication error.
 func binaryWorks(conn net.Conn) (string, error) {
 	frame := [24]byte{0x80, 0x0b}
 	if _, err := conn.Write(frame[:]); err != nil {

@@ -1,4 +1,4 @@
-// The health check of a container names no address: the server is the container's first process, and its arguments say where it listens.
+// A container's health check needs no address: it reads the arguments of the server, which is process 1.
 
 package main
 
@@ -10,7 +10,8 @@ import (
 	"github.com/cachesrv/cachesrv/config"
 )
 
-// pingPlan is where the settings of a ping come from: its own flags, or without any those of the container's server, or else the environment alone.
+// pingPlan returns the source of ping's settings: its own flags, else those of the container's server, else the
+// environment.
 func pingPlan(own *config.Plan) *config.Plan {
 	if len(own.Flags) > 0 {
 		return own
@@ -22,9 +23,10 @@ func pingPlan(own *config.Plan) *config.Plan {
 	return own
 }
 
-// planOfServer reads the arguments of a process as the program would at its start. It is nil if that is no server of ours.
+// planOfServer parses a process's arguments as the server would. It returns nil if the process is not a cachesrv
+// server.
 func planOfServer(args []string) *config.Plan {
-	for ; len(args) > 0; args = args[1:] { // an init may stand in front
+	for ; len(args) > 0; args = args[1:] { // skips an init process and its arguments
 		var call *config.Invocation
 		var err error
 		switch args = calledAs(args); programName(args) {

@@ -1,4 +1,4 @@
-// The console of a server, where http-console asks for it.
+// Starting the web console, if http-console is set.
 
 package main
 
@@ -14,7 +14,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/console"
 )
 
-// openConsole makes the pages, nil if there are to be none. The caller closes them before the store.
+// openConsole returns the console, or nil if it is disabled. The caller closes it before the store.
 func openConsole(s *config.Settings, server *engine.Server, personality engine.Engine, log hclog.Logger) *console.Console {
 	if !s.Bool("http-console") {
 		return nil
@@ -23,7 +23,7 @@ func openConsole(s *config.Settings, server *engine.Server, personality engine.E
 		log.Warn("http-console has no effect unless http-port is set")
 		return nil
 	}
-	host, _ := os.Hostname() // without one the port says enough
+	host, _ := os.Hostname() // the port suffices if this fails
 	host, _, _ = strings.Cut(cmp.Or(host, "localhost"), ".")
 	return console.New(console.Subject{
 		Engine:      personality.Name(),

@@ -1,4 +1,4 @@
-// The container's limit of memory: beyond it the system ends the process without a word, so the log has one in time.
+// Warnings about the container's memory limit, at which the kernel kills the process without notice.
 
 package main
 
@@ -20,19 +20,19 @@ import (
 
 const (
 	limitLook = 10 * time.Second
-	limitNear = 85 // percent of the limit, from which on it is near
-	limitFar  = 70 // below which it is far again
+	limitNear = 85 // percent of the limit at which to warn
+	limitFar  = 70 // percent below which the warning is rearmed
 )
 
-// memoryWatch compares what the process may hold with what it holds.
+// memoryWatch compares the process's resident memory with its limit.
 type memoryWatch struct {
-	root      fs.FS // that /proc and /sys are in
+	root      fs.FS // contains /proc and /sys
 	maxmemory func() int64
 	log       hclog.Logger
-	near      bool // it has been said
+	near      bool // the warning has been logged
 }
 
-// watchMemory warns until ctx ends, and at every change of maxmemory.
+// watchMemory checks periodically until ctx ends, and at every change of maxmemory.
 func watchMemory(ctx context.Context, s *config.Settings, log hclog.Logger) {
 	w := &memoryWatch{root: os.DirFS("/"), maxmemory: s.Value("maxmemory").Int, log: log}
 	if cgroup.Memory(w.root) == 0 {
@@ -43,7 +43,7 @@ func watchMemory(ctx context.Context, s *config.Settings, log hclog.Logger) {
 	engine.Go("memory limit", log, func() { every(ctx, limitLook, w.look) })
 }
 
-// settled says when maxmemory is more than there can be.
+// settled warns if maxmemory exceeds the available memory.
 func (w *memoryWatch) settled() {
 	if limit, most := cgroup.Memory(w.root), w.maxmemory(); limit > 0 && most > limit {
 		w.log.Warn("maxmemory is above the container's memory limit: the server would be OOM-killed before it evicts anything. Set maxmemory to 75% to leave room for overhead",
@@ -51,7 +51,7 @@ func (w *memoryWatch) settled() {
 	}
 }
 
-// look says when a server without maxmemory comes near the limit, once until it is far from it again.
+// look warns once when a server without maxmemory approaches the limit, and again only after usage has dropped.
 func (w *memoryWatch) look() {
 	limit := cgroup.Memory(w.root)
 	if limit == 0 || w.maxmemory() != 0 {
@@ -68,7 +68,7 @@ func (w *memoryWatch) look() {
 	}
 }
 
-// resident is the process's memory in bytes.
+// resident returns the process's resident memory in bytes.
 func (w *memoryWatch) resident() int64 {
 	text, _ := fs.ReadFile(w.root, "proc/self/statm")
 	if f := strings.Fields(string(text)); len(f) > 1 {

@@ -132,7 +132,7 @@ func (c *comparison) check(db int, names []string) error {
 	})
 }
 
-// difference says what is wrong with a key on the target, "" if nothing is.
+// difference describes how a key differs on the target, or returns "".
 func (c *comparison) difference(source, target dumpedKey) string {
 	expiring := func(k dumpedKey) bool { return !k.expires.IsZero() && time.Until(k.expires) < ttlSlack }
 	switch {
@@ -154,7 +154,7 @@ func (c *comparison) difference(source, target dumpedKey) string {
 	return ""
 }
 
-// settle gives the suspects more chances: a key may have changed between the two reads. It returns how many keys have
+// settle rechecks the suspects, since a key may have changed between the two reads. It returns the number of keys that
 // changed on the source in the last round.
 func (c *comparison) settle() (changed int, err error) {
 	for range settleRounds {

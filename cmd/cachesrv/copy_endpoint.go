@@ -21,8 +21,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
-// copyPatience is how long a server may take to accept a batch or to answer: one value can have 512 MB.
-const copyPatience = 5 * time.Minute
+// copyTimeout is the timeout for sending a batch or reading a reply. A single value can have 512 MB.
+const copyTimeout = 5 * time.Minute
 
 type copyEndpoint struct {
 	flags  *clusterFlags
@@ -52,7 +52,7 @@ func parseCopyAddress(side, text string, secure secureFlags) (*clusterFlags, err
 	}
 	password, _ := u.User.Password()
 	return &clusterFlags{
-		addr: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "6379")), secure: secure, patience: copyPatience,
+		addr: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "6379")), secure: secure, patience: copyTimeout,
 		user: u.User.Username(), password: cmp.Or(password, os.Getenv("CACHESRV_"+side+"_PASSWORD")),
 	}, nil
 }

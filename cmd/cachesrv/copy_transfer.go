@@ -84,7 +84,7 @@ func (j *copyJob) inBatches(db int, names []string, f func(names []string, keys 
 
 var copySeed = maphash.MakeSeed()
 
-// transfer makes keys on the target what they are on the source now, and returns how many it has written or deleted.
+// transfer copies the current state of keys to the target, and returns the number written or deleted.
 func (j *copyJob) transfer(db int, names []string) (changed int, err error) {
 	err = j.inBatches(db, names, func(names []string, keys []dumpedKey) error {
 		var requests [][]string
@@ -124,7 +124,7 @@ func (j *copyJob) transfer(db int, names []string) (changed int, err error) {
 	return changed, err
 }
 
-// request is the command that gives the target a key, nil for none.
+// request returns the command that applies a key to the target, or nil.
 func (j *copyJob) request(db int, name string, k dumpedKey) []string {
 	ttl := int64(0)
 	if !k.expires.IsZero() {
@@ -147,7 +147,7 @@ func (j *copyJob) request(db int, name string, k dumpedKey) []string {
 	return words
 }
 
-// catchUp copies again what has changed on the source since the last call, and returns how many keys that were.
+// catchUp copies the keys that have changed on the source since the last call, and returns their number.
 func (j *copyJob) catchUp() (changed int, err error) {
 	evictions, err := j.to.counter("stats", "evicted_keys")
 	if err != nil {
@@ -168,7 +168,7 @@ func (j *copyJob) catchUp() (changed int, err error) {
 	}
 	copied := j.copied
 	defer func() { j.copied = copied }()    // it counts keys, not their versions
-	for _, db := range j.used.databases() { // tracking does not say in which one a key has changed
+	for _, db := range j.used.databases() { // tracking does not report the database
 		n, err := j.transfer(db, names)
 		if changed += n; err != nil {
 			return changed, err

@@ -1,4 +1,4 @@
-// Help: the settings that people need first, and the way to all others.
+// Help: the most common settings, and how to list the others.
 
 package main
 
@@ -16,10 +16,10 @@ import (
 	"github.com/cachesrv/cachesrv/config"
 )
 
-// helpWidth is how long a line of help may be.
+// helpWidth is the maximum length of a help line.
 const helpWidth = 110
 
-// settingsAbout are some settings under one heading.
+// settingsAbout is a group of settings under one heading.
 type settingsAbout struct {
 	about string
 	names []string
@@ -35,7 +35,7 @@ var first = []settingsAbout{
 	{"Process", []string{"daemonize", "logfile", "http-port"}},
 }
 
-// firstOf are those of commands that take all settings and are no server.
+// firstOf lists the common settings of commands that accept all settings but start no server.
 var firstOf = map[string][]settingsAbout{
 	"arbiter": {
 		{"Group", []string{"group", "group-join", "group-secret"}},
@@ -48,7 +48,7 @@ var firstOf = map[string][]settingsAbout{
 	},
 }
 
-// flagHelp lists a command's flags. Of one that takes all settings it shows the first ones, by subject.
+// flagHelp lists a command's flags. For a command that accepts all settings, it lists the common ones by subject.
 func flagHelp(c *cobra.Command) string {
 	if c.Flags().Lookup("maxmemory") == nil {
 		return c.LocalFlags().FlagUsagesWrapped(120)
@@ -79,7 +79,7 @@ func flagHelp(c *cobra.Command) string {
 	return b.String()
 }
 
-// helpText is what is written about a command, in lines of one length. Lists and examples in it, which are indented, stay as they are.
+// helpText wraps a command's description. Indented lists and examples are left unchanged.
 func helpText(text string) string {
 	paragraphs := strings.Split(strings.TrimSpace(text), "\n\n")
 	for i, p := range paragraphs {
@@ -90,7 +90,7 @@ func helpText(text string) string {
 	return strings.Join(paragraphs, "\n\n")
 }
 
-// inLines breaks a text between words; it begins in column indent, and so do its further lines.
+// inLines wraps a text that starts in column indent, and indents its further lines equally.
 func inLines(text string, indent int) string {
 	var b strings.Builder
 	at := indent
@@ -137,7 +137,7 @@ func configList() *cobra.Command {
 	return c
 }
 
-// listSettings shows the settings that work, of one subject or of all.
+// listSettings prints the settings that have an effect, for one subject or all.
 func listSettings(out io.Writer, only string, engines config.Engines) error {
 	w := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
 	var names []string
@@ -160,7 +160,7 @@ func listSettings(out io.Writer, only string, engines config.Engines) error {
 	return w.Flush()
 }
 
-// explain shows all that is written about a setting.
+// explain prints a setting's full description.
 func explain(out io.Writer, r *config.Row) error {
 	_, err := fmt.Fprintf(out, "%s\n\n%s\n\nengine: %s\n", r.Name, r.Usage(), r.Engines)
 	for _, more := range [][2]string{{"older name", r.Alias}, {"memcached", r.Memcached}, {"environment", r.Env()}} {

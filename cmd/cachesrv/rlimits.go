@@ -15,7 +15,8 @@ import (
 
 const heapReserve = 20 << 20
 
-// fitRlimits keeps the Go heap within what the store's reservation has left, and warns of a maxmemory that cannot be reached.
+// fitRlimits keeps the Go heap within what the store's reservation has left, and warns of a maxmemory that cannot be
+// reached.
 func fitRlimits(s *config.Settings, store *core.Store, log hclog.Logger) {
 	free := core.HeapHeadroom()
 	if free == math.MaxInt64 {

@@ -1,4 +1,5 @@
-// Finds out which system calls a seccomp filter allows. Some filters kill the process at a forbidden call, so a child process tries it.
+// Probing which system calls a seccomp filter allows. Some filters kill the process at a forbidden call, so a child
+// process tries it.
 
 package main
 
@@ -14,7 +15,7 @@ import (
 // tryEnv is the environment variable that tells the child which call to try. It is no setting.
 const tryEnv = "_CACHESRV_TRY"
 
-// tries are the calls that the engine asks about. Their result does not matter, only whether the process survives.
+// tries are the calls that the engine probes. Only the survival of the process matters, not their result.
 var tries = map[string]func(){
 	"setpriority":    func() { _ = unix.Setpriority(unix.PRIO_PROCESS, 0, 19) },
 	"io_uring_setup": func() { _, _, _ = unix.Syscall(unix.SYS_IO_URING_SETUP, 0, 0, 0) },

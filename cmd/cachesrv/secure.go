@@ -1,4 +1,4 @@
-// secureFlags: how a command speaks TLS with a server.
+// secureFlags: the TLS options of client subcommands.
 
 package main
 
@@ -24,7 +24,7 @@ func (f *secureFlags) add(flags *pflag.FlagSet) {
 	flags.StringVar(&f.keyFile, "key", "", "private key of the client certificate")
 }
 
-// config is for a connection to an address, nil without TLS.
+// config returns the TLS configuration for an address, or nil without TLS.
 func (f *secureFlags) config(address string) (*tls.Config, error) {
 	if !f.on {
 		return nil, nil

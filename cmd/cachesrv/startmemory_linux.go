@@ -1,4 +1,4 @@
-// Memory that only the start needed is given back to the system.
+// Releasing memory that only startup needed.
 
 package main
 
@@ -11,8 +11,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// releaseStartMemory collects the garbage of the start, and unmaps the pages of the program's own file that were read: some 10 MB of code and tables that
-// would count as resident for as long as the process lives. Pages that are used again come back from the page cache.
+// releaseStartMemory collects the garbage of startup, and drops the resident pages of the executable: about 10 MB of
+// code and tables that would otherwise count for the life of the process. Pages that are used again are faulted in from
+// the page cache.
 func releaseStartMemory() {
 	debug.FreeOSMemory()
 	name, err := os.Readlink("/proc/self/exe")

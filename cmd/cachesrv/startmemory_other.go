@@ -1,6 +1,6 @@
 //go:build !linux
 
-// What only the start needed stays with the runtime.
+// Other systems leave startup memory to the runtime.
 
 package main
 

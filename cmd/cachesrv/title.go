@@ -1,4 +1,4 @@
-// What the process title says of a server that is called redis-server.
+// The process title of a server that runs as redis-server.
 
 package main
 
@@ -11,8 +11,9 @@ import (
 	"github.com/cachesrv/cachesrv/config"
 )
 
-// keepTitle sets the title, and again whenever its template changes. name is what the server was called by; "" leaves the arguments, as scripts may look for them. So does
-// the first process of a container, where a ping finds by them where the server listens.
+// keepTitle sets the title, and updates it when its template changes. name is the name by which the server was invoked.
+// The arguments stay if it is "", since scripts may search for them, and in a container's first process, where ping
+// reads them.
 func keepTitle(s *config.Settings, name string, log hclog.Logger) {
 	if name == "" || os.Getpid() == 1 || !s.Bool("set-proc-title") {
 		return

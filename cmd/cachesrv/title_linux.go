@@ -1,4 +1,4 @@
-// The process title, which ps shows in the place of the arguments: "redis-server *:6379".
+// The process title, which ps shows instead of the arguments: "redis-server *:6379".
 
 package main
 
@@ -10,13 +10,14 @@ import (
 	"strings"
 )
 
-// Where a process's arguments and its environment lie, in /proc/self/stat behind the name.
+// The fields of /proc/self/stat, counted after the name, with the addresses of the arguments and the environment.
 const (
 	statArguments   = 48 - 3
 	statEnvironment = 51 - 3 // its end
 )
 
-// retitle writes over the arguments as the kernel has them. A title that is longer takes a part of the environment's place, of which the program has a copy.
+// retitle overwrites the kernel's view of the arguments. A longer title extends into the environment, of which the
+// program has a copy.
 func retitle(title string) error {
 	stat, err := os.ReadFile("/proc/self/stat")
 	if err != nil {
@@ -34,7 +35,7 @@ func retitle(title string) error {
 	}
 	begin, end, last := at[0], at[1], at[3]
 	title = title[:min(int64(len(title)), last-begin-1)]
-	text := make([]byte, max(end-begin, int64(len(title))+1)) // the rest of the arguments goes
+	text := make([]byte, max(end-begin, int64(len(title))+1)) // clears the rest of the arguments
 	copy(text, title)
 	memory, err := os.OpenFile("/proc/self/mem", os.O_WRONLY, 0)
 	if err != nil {

@@ -6,12 +6,12 @@ import (
 	"errors"
 )
 
-// ErrUTF16 is a file in another encoding than all that are read here.
+// ErrUTF16 is returned for a file in UTF-16.
 var ErrUTF16 = errors.New("this is text in UTF-16; save the file as UTF-8")
 
 var mark = []byte("\xef\xbb\xbf")
 
-// Strip gives the text without its mark. It aliases the argument.
+// Strip removes a leading byte order mark. The result aliases the argument.
 func Strip(text []byte) ([]byte, error) {
 	if isUTF16(text) {
 		return nil, ErrUTF16
@@ -19,7 +19,7 @@ func Strip(text []byte) ([]byte, error) {
 	return bytes.TrimPrefix(text, mark), nil
 }
 
-// isUTF16 knows the two marks, and a text without one by the zero byte that every plain letter has there.
+// isUTF16 detects UTF-16 by its byte order marks, or by the zero byte in each ASCII character.
 func isUTF16(text []byte) bool {
 	if len(text) < 2 {
 		return false

@@ -1,4 +1,4 @@
-// Package cgroup tells how much memory and processor time Linux's control groups, versions 1 and 2, leave to this process: what a container or a service may use.
+// Package cgroup reads the memory and CPU limits that Linux control groups, v1 and v2, impose on this process.
 package cgroup
 
 import (
@@ -9,17 +9,18 @@ import (
 	"strings"
 )
 
-// Memory is the smallest limit of the groups that the process is in, in bytes; 0: there is none. root is the file system that /proc and /sys are in.
+// Memory returns the lowest memory limit of the process's cgroups in bytes, or 0 without one. root is the file system
+// that contains /proc and /sys.
 func Memory(root fs.FS) int64 {
 	least := int64(math.MaxInt64)
 	take := func(text string) {
-		// Version 1 says "none" by the highest multiple of a page, version 2 by a word.
+		// v1 reports no limit as the highest multiple of the page size, and v2 as "max".
 		if n, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64); err == nil && n > 0 && n < 1<<62 {
 			least = min(least, n)
 		}
 	}
 	for _, g := range groups(root, "memory") {
-		for _, dir := range g.above() {
+		for _, dir := range g.ancestors() {
 			if g.old {
 				take(read(root, path.Join(dir, "memory.limit_in_bytes")))
 			} else {
@@ -27,7 +28,8 @@ func Memory(root fs.FS) int64 {
 			}
 		}
 		for _, line := range lines(read(root, path.Join(g.dir, "memory.stat"))) {
-			if n, found := strings.CutPrefix(line, "hierarchical_memory_limit "); found { // of version 1: groups above that are not to be seen from here count too
+			// v1: includes ancestors that are not visible here
+			if n, found := strings.CutPrefix(line, "hierarchical_memory_limit "); found {
 				take(n)
 			}
 		}
@@ -38,17 +40,17 @@ func Memory(root fs.FS) int64 {
 	return least
 }
 
-// Processors is the smallest limit of processor time, as a number of processors; 0: there is none. Who uses it up stands still, with all threads, until the next period of
-// mostly 100 ms.
+// Processors returns the lowest CPU quota in CPUs, or 0 without one. A process that exhausts it is throttled, with all
+// its threads, until the next period, usually 100 ms.
 func Processors(root fs.FS) float64 {
 	least := math.Inf(1)
 	for _, g := range groups(root, "cpu") {
-		for _, dir := range g.above() {
+		for _, dir := range g.ancestors() {
 			quota, period, _ := strings.Cut(read(root, path.Join(dir, "cpu.max")), " ")
 			if g.old {
 				quota, period = read(root, path.Join(dir, "cpu.cfs_quota_us")), read(root, path.Join(dir, "cpu.cfs_period_us"))
 			}
-			most, none := strconv.ParseInt(strings.TrimSpace(quota), 10, 64) // version 1 says "none" by -1, version 2 by a word
+			most, none := strconv.ParseInt(strings.TrimSpace(quota), 10, 64) // no limit is -1 in v1, and "max" in v2
 			of, wrong := strconv.ParseInt(strings.TrimSpace(period), 10, 64)
 			if none == nil && wrong == nil && most > 0 && of > 0 {
 				least = min(least, float64(most)/float64(of))
@@ -61,7 +63,7 @@ func Processors(root fs.FS) float64 {
 	return least
 }
 
-// Available is the smaller of that limit and the machine's memory; 0: neither is known.
+// Available returns the lower of the cgroup limit and the machine's memory, or 0 if neither is known.
 func Available(root fs.FS) int64 {
 	limit := Memory(root)
 	for _, line := range lines(read(root, "proc/meminfo")) {
@@ -74,14 +76,14 @@ func Available(root fs.FS) int64 {
 	return limit
 }
 
-// group is where one hierarchy says what the process may use.
+// group is the process's cgroup in one hierarchy.
 type group struct {
 	top, dir string // the mount, and the group's directory in it
-	old      bool   // of version 1
+	old      bool   // cgroup v1
 }
 
-// above are the directories of the group and of those that it is in.
-func (g group) above() (dirs []string) {
+// ancestors returns the directories of the cgroup and of its ancestors.
+func (g group) ancestors() (dirs []string) {
 	for dir := g.dir; ; dir = path.Dir(dir) {
 		dirs = append(dirs, dir)
 		if dir == g.top || len(dir) <= len(g.top) {
@@ -90,7 +92,7 @@ func (g group) above() (dirs []string) {
 	}
 }
 
-// groups finds the hierarchies that may control something, as memory: one of version 1, and that of version 2.
+// groups finds the v1 and v2 hierarchies that may have a controller, such as memory.
 func groups(root fs.FS, what string) (found []group) {
 	within := map[string]string{} // by the kind of the mount
 	for _, line := range lines(read(root, "proc/self/cgroup")) {
@@ -114,7 +116,7 @@ func groups(root fs.FS, what string) (found []group) {
 			continue
 		}
 		g := group{top: strings.TrimPrefix(unescape.Replace(at[4]), "/"), old: of[0] == "cgroup"}
-		// The mount shows the hierarchy from one group on, in a container often the process's own.
+		// The mount's root is some cgroup, in a container often the process's own.
 		shown := strings.TrimSuffix(unescape.Replace(at[3]), "/")
 		below, inside := strings.CutPrefix(own+"/", shown+"/")
 		if !inside || strings.HasPrefix(own, "/..") {
@@ -126,7 +128,7 @@ func groups(root fs.FS, what string) (found []group) {
 	return found
 }
 
-// unescape undoes how mountinfo writes blanks.
+// unescape reverses the octal escapes of mountinfo.
 var unescape = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
 
 func has(list, word string) bool {

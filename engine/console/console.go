@@ -1,4 +1,4 @@
-// Console: the routes, and what happens around every page.
+// Console: the routes, and the handling that all pages share.
 
 package console
 
@@ -19,20 +19,20 @@ import (
 	"github.com/cachesrv/cachesrv/engine/stat"
 )
 
-// Base is the path below which the pages lie.
+// Base is the path prefix of all pages.
 const Base = "/console"
 
 //go:embed pages
 var pages embed.FS
 
-// Subject is the server that the pages are about. Its functions may be called from any goroutine.
+// Subject is the server that the console shows. Its functions may be called from any goroutine.
 type Subject struct {
 	Engine      string // "redis" or "memcached"
-	Title       string // what people call it
+	Title       string // its display name
 	Samples     func(give func(stat.Sample))
 	Commands    func() []engine.Usage
-	HasPassword func() bool   // whether a stranger needs a password
-	Waits       func() string // what it does instead of serving, "" when it serves
+	HasPassword func() bool   // whether clients have to authenticate
+	Waits       func() string // why it is not serving; "" if it is
 	Dial        func(peer netip.AddrPort, at net.Addr) (net.Conn, error)
 }
 
@@ -46,13 +46,13 @@ type Console struct {
 	handler  http.Handler
 }
 
-// New makes the pages and begins to keep figures until Close.
+// New returns a console, which records the history of the server's metrics until Close.
 func New(of Subject, log hclog.Logger) *Console {
 	log = log.Named("console")
 	c := &Console{of: of, logins: &page.Sessions[account]{Cookie: "console-" + of.Engine, Path: Base, Now: time.Now}}
 	c.frame = page.NewFrame(Base, pages, template.FuncMap{"quote": quote, "short": short}, log)
 	c.throttle = page.NewThrottle(log)
-	c.history = newHistory(of.Samples, pictures[of.Engine])
+	c.history = newHistory(of.Samples, charts[of.Engine])
 	routes := http.NewServeMux()
 	c.frame.Static(routes)
 	for _, p := range []struct {
@@ -74,26 +74,26 @@ func New(of Subject, log hclog.Logger) *Console {
 	routes.HandleFunc("POST "+Base+"/logout", c.logOut)
 	routes.HandleFunc(Base+"/", c.visited(func(*visit) (shown, error) { return shown{}, problem{http.StatusNotFound, "Page not found."} }))
 	c.handler = page.Guard(routes)
-	engine.Go("console", log, c.history.keep)
+	engine.Go("console", log, c.history.record)
 	return c
 }
 
 func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) { c.handler.ServeHTTP(w, r) }
 
-// Close ends the reading of figures. Afterwards nobody reads them any more.
+// Close stops recording. The server's metrics are not read after it returns.
 func (c *Console) Close() { c.history.close() }
 
-// visit is one request for a page.
+// visit is one page request.
 type visit struct {
 	*Console
 	w    http.ResponseWriter
 	r    *http.Request
 	by   account
-	at   speaker // the user's connection to the server, made by speak
-	done string  // what has been done, for the page that is shown next
+	at   backend // the user's connection to the server, opened by server
+	done string  // a confirmation for the next page
 }
 
-// problem is an error that the page tells with a status of its own.
+// problem is an error with its own HTTP status.
 type problem struct {
 	status int
 	text   string
@@ -101,10 +101,10 @@ type problem struct {
 
 func (p problem) Error() string { return p.text }
 
-// visited runs a page's function for everybody who may see pages.
+// visited wraps a page function with authentication and error handling.
 func (c *Console) visited(run func(*visit) (shown, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		by, in := c.who(r)
+		by, in := c.accountOf(r)
 		if !in {
 			c.askLogin(w, r, "")
 			return
@@ -131,8 +131,8 @@ func (c *Console) visited(run func(*visit) (shown, error)) http.HandlerFunc {
 	}
 }
 
-// speak connects to the server as the user of the page.
-func (v *visit) speak() (speaker, error) {
+// server returns a connection to the server as the user of the page.
+func (v *visit) server() (backend, error) {
 	if v.at == nil {
 		at, err := v.connect(v.r, v.by)
 		if err != nil {
@@ -143,10 +143,10 @@ func (v *visit) speak() (speaker, error) {
 	return v.at, nil
 }
 
-// answerTime is how long the server may take for one request, whatever the page asks of it.
-const answerTime = 20 * time.Second
+// requestTimeout bounds all commands of one page request.
+const requestTimeout = 20 * time.Second
 
-func (c *Console) connect(r *http.Request, by account) (speaker, error) {
+func (c *Console) connect(r *http.Request, by account) (backend, error) {
 	peer, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil {
 		return nil, err
@@ -159,9 +159,9 @@ func (c *Console) connect(r *http.Request, by account) (speaker, error) {
 	if err != nil {
 		return nil, err
 	}
-	_ = conn.SetDeadline(time.Now().Add(answerTime)) // an error comes again with the first request
+	_ = conn.SetDeadline(time.Now().Add(requestTimeout)) // the first command reports any error
 	stop := context.AfterFunc(r.Context(), func() { conn.Close() })
-	var s speaker
+	var s backend
 	if c.of.Engine == "memcached" {
 		s = newMemcached(conn, stop)
 	} else {
@@ -176,7 +176,7 @@ func (c *Console) connect(r *http.Request, by account) (speaker, error) {
 	return s, nil
 }
 
-// show answers with a page in the console's frame.
+// show renders a page in the console's frame.
 func (v *visit) show(name string, view page.View) {
 	view.Of, view.State, view.User, view.Login = v.of.Title, v.of.Waits(), v.by.name, v.of.Engine == "redis"
 	view.Menu = v.menu()
@@ -189,7 +189,7 @@ func (v *visit) show(name string, view page.View) {
 	v.frame.Show(v.w, name, view)
 }
 
-// menu leaves out what this server does not have.
+// menu omits the pages that this server does not support.
 func (c *Console) menu() []page.Link {
 	menu := []page.Link{{Path: "", Name: "Overview"}, {Path: "keys", Name: "Keys"}}
 	if c.topCommand() != "" {

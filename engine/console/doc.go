@@ -1,6 +1,7 @@
-// Package console is the pages on which a person sees and uses one server: its state over the last day, clients, slow commands, settings, keys, and a command line.
+// Package console is the web console of one server: metrics of the last day, clients, slow commands, settings, keys and
+// a command line.
 //
-// A page acts as a client of the server. For every request it opens a connection from inside the process (Server.Dial), logs in as the user of the page and closes it again.
-// So the server's own rights, limits and errors hold, and nothing of one request is left for the next. What the pages want of a server stands in speaker.go;
-// redis.go and memcached.go say it in the two protocols.
+// The console is an ordinary client. For each request it opens an in-process connection (Server.Dial), authenticates as
+// the page's user, and closes it again. The server's ACLs and limits therefore apply, and no state carries over between
+// requests. backend.go defines what the pages need from a server; redis.go and memcached.go implement it.
 package console

@@ -1,4 +1,4 @@
-// The pages: what each asks of the server and shows.
+// The page handlers.
 
 package console
 
@@ -17,7 +17,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/console/page"
 )
 
-// shown is what a function gives for its page.
+// shown is the result of a page function.
 type shown struct {
 	page string // the template
 	view page.View
@@ -27,16 +27,16 @@ func shows(name, title string, data any) shown {
 	return shown{name, page.View{Title: title, Data: data}}
 }
 
-// under tells which entry of the menu a page belongs to that has none of its own.
+// under sets the menu entry of a page that has none of its own.
 func (s shown) under(entry string) shown {
 	s.view.Here = entry
 	return s
 }
 
-// with makes a page's function of one that asks the server.
-func with(run func(v *visit, at speaker) (shown, error)) func(*visit) (shown, error) {
+// with adapts a page function that needs a connection to the server.
+func with(run func(v *visit, at backend) (shown, error)) func(*visit) (shown, error) {
 	return func(v *visit) (shown, error) {
-		at, err := v.speak()
+		at, err := v.server()
 		if err != nil {
 			return shown{}, err
 		}
@@ -67,7 +67,7 @@ func (v *visit) overview() (shown, error) {
 		}
 		data.From, data.To = from.Format(format), to.Format(format)
 	}
-	for _, p := range pictures[v.of.Engine] {
+	for _, p := range charts[v.of.Engine] {
 		var lines []page.Series
 		for _, f := range p.figures {
 			s := page.Series{Name: f.name}
@@ -86,21 +86,21 @@ type keysPage struct {
 	Prefix   string
 	Keys     []keyRow
 	Prefixes []string
-	Next     string // where the next page begins
+	Next     string // the cursor of the next page
 	Shown    string
 	Redis    bool
 }
 
-// nameMost is the longest name of a key that a page leads to.
-const nameMost = 300
+// maxLinkedName is the length of the longest key name that gets a link.
+const maxLinkedName = 300
 
-// Leads tells whether a page of the key can be named in an address.
-func (k keyRow) Leads() bool { return len(k.Name) <= nameMost }
+// Leads reports whether the key's name is short enough for a URL.
+func (k keyRow) Leads() bool { return len(k.Name) <= maxLinkedName }
 
-// delimiters part the names of keys, by custom.
+// delimiters are the customary separators in key names.
 const delimiters = ":/.|#"
 
-func (v *visit) keys(at speaker) (shown, error) {
+func (v *visit) keys(at backend) (shown, error) {
 	q := v.r.URL.Query()
 	data := keysPage{Prefix: q.Get("prefix"), Redis: v.of.Engine == "redis"}
 	var err error
@@ -117,7 +117,7 @@ func (v *visit) keys(at speaker) (shown, error) {
 	}
 	for _, k := range f.keys {
 		rest := strings.TrimPrefix(k.Name, data.Prefix)
-		if i := strings.IndexAny(rest, delimiters); i >= 0 && i+1 < len(rest) && i < nameMost && len(data.Prefixes) < 20 {
+		if i := strings.IndexAny(rest, delimiters); i >= 0 && i+1 < len(rest) && i < maxLinkedName && len(data.Prefixes) < 20 {
 			if p := data.Prefix + rest[:i+1]; !slices.Contains(data.Prefixes, p) {
 				data.Prefixes = append(data.Prefixes, p)
 			}
@@ -143,7 +143,7 @@ type keyPage struct {
 	Redis bool
 }
 
-func (v *visit) key(at speaker) (shown, error) {
+func (v *visit) key(at backend) (shown, error) {
 	q := v.r.URL.Query()
 	db, err := database(q)
 	if err != nil {
@@ -158,8 +158,8 @@ func (v *visit) key(at speaker) (shown, error) {
 	return shows("key", "Key", keyPage{it, db, v.of.Engine == "redis"}).under("Keys"), nil
 }
 
-func (v *visit) changeKey(at speaker) (shown, error) {
-	q := v.r.URL.Query() // the name of a key may be any bytes, which only an address brings as they are
+func (v *visit) changeKey(at backend) (shown, error) {
+	q := v.r.URL.Query() // a key name may contain any bytes, which only a URL preserves
 	db, err := database(q)
 	if err != nil {
 		return shown{}, err
@@ -194,10 +194,10 @@ type tablePage struct {
 	Left int // rows that are not shown
 }
 
-// rowsShown and bytesMost bound a page, whatever there is to show.
+// rowsShown and maxPageBytes bound the size of a page.
 const (
-	rowsShown = 200
-	bytesMost = 100_000
+	rowsShown    = 200
+	maxPageBytes = 100_000
 )
 
 func cut(t table) tablePage {
@@ -207,7 +207,7 @@ func cut(t table) tablePage {
 		for _, cell := range row.Cells {
 			bytes += len(template.HTMLEscapeString(cell)) + len(`<td class="mono any"></td>`)
 		}
-		if bytes > bytesMost && i > 0 {
+		if bytes > maxPageBytes && i > 0 {
 			t.Rows = t.Rows[:i]
 			break
 		}
@@ -215,12 +215,12 @@ func cut(t table) tablePage {
 	return tablePage{t, all - len(t.Rows)}
 }
 
-func (v *visit) clients(at speaker) (shown, error) {
+func (v *visit) clients(at backend) (shown, error) {
 	t, err := at.clients()
 	return shows("clients", "Clients", cut(t)), err
 }
 
-func (v *visit) endClient(at speaker) (shown, error) {
+func (v *visit) endClient(at backend) (shown, error) {
 	if err := at.endClient(v.r.PostFormValue("id")); err != nil {
 		return shown{}, err
 	}
@@ -228,11 +228,11 @@ func (v *visit) endClient(at speaker) (shown, error) {
 	return v.clients(at)
 }
 
-// commandLog is one of the logs in which a server keeps the commands that took much.
+// commandLog is one of the server's logs of slow or large commands.
 type commandLog struct {
 	ID, Name string
-	None     string // what it means that the log is empty
-	Setting  string // which commands enter it
+	None     string // the message for an empty log
+	Setting  string // the setting with its threshold
 }
 
 var commandLogs = []commandLog{
@@ -247,19 +247,19 @@ type notedPage struct {
 	Logs []commandLog
 }
 
-// log gives the one that the address names, or the first.
+// log returns the command log that the URL names, or the first.
 func (v *visit) log() commandLog {
 	i := slices.IndexFunc(commandLogs, func(l commandLog) bool { return l.ID == v.r.URL.Query().Get("log") })
 	return commandLogs[max(i, 0)]
 }
 
-func (v *visit) noted(at speaker) (shown, error) {
+func (v *visit) noted(at backend) (shown, error) {
 	log := v.log()
 	t, err := at.noted(log.ID)
 	return shows("slow", "Slow log", notedPage{cut(t), log, commandLogs}), err
 }
 
-func (v *visit) forgetNoted(at speaker) (shown, error) {
+func (v *visit) forgetNoted(at backend) (shown, error) {
 	if err := at.forget(v.log().ID); err != nil {
 		return shown{}, err
 	}
@@ -279,10 +279,10 @@ type settingRow struct {
 	Choices          []string
 }
 
-// markdown is what the settings' texts have of it: code and links.
+// markdown matches the markup in the descriptions of settings: code and links.
 var markdown = regexp.MustCompile("`([^`]*)`|\\[([^]]*)\\]\\([^)]*\\)")
 
-// rowOf adds what the program knows about a setting of the server.
+// rowOf adds the description of a setting to its value.
 func rowOf(name, value string) settingRow {
 	s := settingRow{Name: name, Value: value}
 	if r := config.Find(name); r != nil {
@@ -292,7 +292,7 @@ func rowOf(name, value string) settingRow {
 	return s
 }
 
-func (v *visit) settings(at speaker) (shown, error) {
+func (v *visit) settings(at backend) (shown, error) {
 	list, err := at.settings()
 	if err != nil {
 		return shown{}, err
@@ -301,7 +301,7 @@ func (v *visit) settings(at speaker) (shown, error) {
 	slices.SortFunc(list, func(a, b [2]string) int { return strings.Compare(a[0], b[0]) })
 	for _, pair := range list {
 		s := rowOf(pair[0], pair[1])
-		if !data.Redis { // names of the original, which are not those of this program
+		if !data.Redis { // memcached's names differ from those of our settings
 			s = settingRow{Name: pair[0], Value: pair[1]}
 		}
 		if strings.Contains(strings.ToLower(s.Name+" "+s.Doc), strings.ToLower(data.Find)) {
@@ -311,9 +311,9 @@ func (v *visit) settings(at speaker) (shown, error) {
 	return shows("settings", "Settings", data), nil
 }
 
-func (v *visit) setting(at speaker) (shown, error) { return settingOf(at, v.r.URL.Query().Get("name")) }
+func (v *visit) setting(at backend) (shown, error) { return settingOf(at, v.r.URL.Query().Get("name")) }
 
-func settingOf(at speaker, name string) (shown, error) {
+func settingOf(at backend, name string) (shown, error) {
 	list, err := at.settings()
 	if err != nil {
 		return shown{}, err
@@ -326,7 +326,7 @@ func settingOf(at speaker, name string) (shown, error) {
 	return shown{}, problem{http.StatusNotFound, "Unknown setting."}
 }
 
-func (v *visit) changeSetting(at speaker) (shown, error) {
+func (v *visit) changeSetting(at backend) (shown, error) {
 	name := v.r.PostFormValue("name")
 	if err := at.set(name, v.r.PostFormValue("value")); err != nil {
 		return shown{}, problem{http.StatusBadRequest, sentence(err)}
@@ -349,7 +349,7 @@ func (v *visit) line() (shown, error) {
 func (v *visit) runLine() (shown, error) {
 	data := linePage{Text: v.r.PostFormValue("line"), Redis: v.of.Engine == "redis"}
 	if strings.TrimSpace(data.Text) != "" {
-		at, err := v.speak()
+		at, err := v.server()
 		if err != nil {
 			return shown{}, err
 		}
@@ -359,7 +359,8 @@ func (v *visit) runLine() (shown, error) {
 	return shows("line", "Command line", data), nil
 }
 
-// about gives the commands that a line begins with: one, or the subcommands when the line does not name one that there is.
+// about returns the usage of the command that a line starts with, or of all its subcommands if the line names no valid
+// one.
 func (v *visit) about(line string) (list []engine.Usage) {
 	words := strings.Fields(strings.ToLower(line) + " ")
 	if len(words) == 0 {

@@ -1,4 +1,4 @@
-// History: the server's figures over the last hour and day, in a few hundred kilobytes of memory.
+// History: the server's metrics over the last hour and day, in a few hundred kilobytes.
 
 package console
 
@@ -13,17 +13,18 @@ import (
 const (
 	kept      = 360              // points of each span
 	hourStep  = 10 * time.Second // 360 of them are an hour
-	dayFactor = 24               // every so many of these make one point of the day
-	freshTime = time.Second      // how old a reading may be that a page shows
+	dayFactor = 24               // points of the hour per point of the day
+	freshTime = time.Second      // the maximum age of a reading on a page
 )
 
-// reading is all statistics at one moment.
+// reading is a snapshot of all metrics.
 type reading struct {
 	at  time.Time
 	all map[string][]stat.Sample
 }
 
-// sum adds the samples of a name that have these labels, given as name and value in turn. NaN: there is none.
+// sum adds the samples with a name and with labels, which are given as alternating names and values. It returns NaN if
+// there are none.
 func (r reading) sum(name string, labels ...string) float64 {
 	total, found := 0.0, false
 	for _, s := range r.all[name] {
@@ -55,7 +56,7 @@ func labelOf(s stat.Sample, name string) string {
 	return ""
 }
 
-// label gives what a sample says in words.
+// label returns the value of a sample's label.
 func (r reading) label(name, label string) string {
 	for _, s := range r.all[name] {
 		if v := labelOf(s, label); v != "" {
@@ -65,14 +66,14 @@ func (r reading) label(name, label string) string {
 	return ""
 }
 
-// span is one of the two lengths of time. Each point holds the figures of all pictures, in their order.
+// span is the history of the hour or of the day. Each point holds the values of all charts, in order.
 type span struct {
 	points [][]float32
 	times  []time.Time
-	last   reading // where the next point begins
+	last   reading // the start of the next point's interval
 }
 
-func (s *span) add(now reading, of []picture) {
+func (s *span) add(now reading, of []chart) {
 	if !s.last.at.IsZero() {
 		var point []float32
 		for _, p := range of {
@@ -88,27 +89,27 @@ func (s *span) add(now reading, of []picture) {
 	s.last = now
 }
 
-// history reads the server's statistics every 10 s, which takes some milliseconds.
+// history reads the server's metrics every 10 s, which takes a few milliseconds.
 type history struct {
 	samples func(give func(stat.Sample))
-	of      []picture
+	of      []chart
 	over    chan struct{}
 
-	mu        sync.Mutex // guards what follows, and is held while statistics are read: after close nobody does
+	mu        sync.Mutex // guards the fields below; held while metrics are read, so that none are read after close
 	closed    bool
 	latest    reading
 	count     int
 	hour, day span
 }
 
-func newHistory(samples func(give func(stat.Sample)), of []picture) *history {
+func newHistory(samples func(give func(stat.Sample)), of []chart) *history {
 	h := &history{samples: samples, of: of, over: make(chan struct{})}
 	h.tick()
 	return h
 }
 
-// keep runs until close.
-func (h *history) keep() {
+// record runs until close.
+func (h *history) record() {
 	each := time.NewTicker(hourStep)
 	defer each.Stop()
 	for {
@@ -141,7 +142,7 @@ func (h *history) tick() {
 	h.count++
 }
 
-// read takes the statistics anew; mu is held.
+// read takes a new reading. mu is held.
 func (h *history) read() {
 	if h.closed {
 		return
@@ -151,7 +152,7 @@ func (h *history) read() {
 	h.latest = now
 }
 
-// now gives a reading that is fresh enough for a page.
+// now returns a reading that is recent enough for a page.
 func (h *history) now() reading {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -161,7 +162,7 @@ func (h *history) now() reading {
 	return h.latest
 }
 
-// past gives the figures of all pictures, each as its values over time, and when the first and the last are from.
+// past returns the series of all charts, and the times of their first and last points.
 func (h *history) past(day bool) (figures [][]float64, from, to time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -13,7 +13,7 @@ func TestHistory(t *testing.T) {
 	h := newHistory(func(give func(stat.Sample)) {
 		give(stat.Sample{Name: "hits_total", Value: total, Labels: []stat.Label{{Name: "of", Value: "a"}}})
 		give(stat.Sample{Name: "hits_total", Value: 2 * total, Labels: []stat.Label{{Name: "of", Value: "b"}}})
-	}, []picture{{figures: []figure{
+	}, []chart{{figures: []figure{
 		{"all", func(i interval) float64 { return i.grown("hits_total") }},
 		{"b", func(i interval) float64 { return i.grown("hits_total", "of", "b") }},
 		{"none", level("nosuch")},
@@ -40,7 +40,7 @@ func TestHistory(t *testing.T) {
 	if h.now(); h.latest.at.After(before) {
 		t.Error("statistics are read after the end")
 	}
-	h.keep() // ends at once
+	h.record() // ends at once
 }
 
 func TestMost(t *testing.T) {
@@ -52,11 +52,11 @@ func TestMost(t *testing.T) {
 		from, to reading
 		want     float64
 	}{{reading{}, read(99, 1, 0, 0), 1}, {read(99, 0, 0, 0), read(99, 0, 5, 0), 4}, {reading{}, read(90, 8, 2, 0), 4}} {
-		if got := (interval{test.from, test.to}).most("h", 0.99); got != test.want {
+		if got := (interval{test.from, test.to}).quantile("h", 0.99); got != test.want {
 			t.Errorf("%v, want %v", got, test.want)
 		}
 	}
-	if got := (interval{read(1, 0, 0, 0), read(1, 0, 0, 0)}).most("h", 0.99); !math.IsNaN(got) {
+	if got := (interval{read(1, 0, 0, 0), read(1, 0, 0, 0)}).quantile("h", 0.99); !math.IsNaN(got) {
 		t.Errorf("of nothing: %v", got)
 	}
 }

@@ -1,4 +1,4 @@
-// Who may see the pages, and as whom.
+// Authentication of the console's users.
 
 package console
 
@@ -9,24 +9,25 @@ import (
 	"github.com/cachesrv/cachesrv/engine/console/page"
 )
 
-// account is a user of the server as he has logged in. Without a name it is whoever connects without saying who he is.
+// account holds a user's credentials. Without a name, it is the unauthenticated user.
 type account struct{ name, password string }
 
-// errLogin: the server wants a name and a password, or others than these.
+// errLogin means that the credentials are missing or wrong.
 var errLogin = errors.New("the server requires a user name and password")
 
-// who gives the user of a request. Nobody needs to log in who sits at this machine, as long as the server itself asks him for no password.
-func (c *Console) who(r *http.Request) (by account, in bool) {
+// accountOf returns the user of a request. A browser on this host need not log in, unless the server requires a
+// password.
+func (c *Console) accountOf(r *http.Request) (by account, in bool) {
 	if by, in := c.logins.Find(r); in {
 		return by, true
 	}
 	return account{}, !c.of.HasPassword() && page.FromHere(r)
 }
 
-// loginPage is what the form needs.
+// loginPage is the data of the login form.
 type loginPage struct {
 	Name string
-	None bool // there is nobody to log in as
+	None bool // the server has no user to log in as
 	Help string
 }
 

@@ -1,4 +1,4 @@
-// The Memcached personality as the pages use it: the text protocol.
+// The console's backend for Memcached, using the text protocol.
 
 package console
 
@@ -32,13 +32,13 @@ func (s *memcachedServer) close() {
 	s.conn.Close()
 }
 
-// send begins a request; its reply is read line by line.
+// send writes a request. The caller reads the reply line by line.
 func (s *memcachedServer) send(request string) error {
 	_, err := io.WriteString(s.conn, request+"\r\n")
 	return plain(err)
 }
 
-// line gives the next line of a reply. An error of the server is one here too.
+// line returns the next line of a reply, and an error reply as an error.
 func (s *memcachedServer) line() (string, error) {
 	line, err := s.in.ReadSlice('\n')
 	if err != nil {
@@ -54,7 +54,7 @@ func (s *memcachedServer) line() (string, error) {
 	return text, nil
 }
 
-// ask is a request with a reply of one line.
+// ask sends a request that has a single-line reply.
 func (s *memcachedServer) ask(request string) (string, error) {
 	if err := s.send(request); err != nil {
 		return "", err
@@ -62,7 +62,7 @@ func (s *memcachedServer) ask(request string) (string, error) {
 	return s.line()
 }
 
-// login shows the token of the text protocol.
+// login authenticates with the text protocol's token.
 func (s *memcachedServer) login(by account) error {
 	if strings.ContainsAny(by.name+by.password, " \r\n\x00") {
 		return errors.New("user names and passwords that contain spaces cannot be used in the console")
@@ -72,7 +72,7 @@ func (s *memcachedServer) login(by account) error {
 	return err
 }
 
-// stats gives a report of stats.
+// stats returns the fields of a stats report.
 func (s *memcachedServer) stats(report string) (list [][2]string, err error) {
 	if err := s.send("stats " + report); err != nil {
 		return nil, err
@@ -87,7 +87,8 @@ func (s *memcachedServer) stats(report string) (list [][2]string, err error) {
 	}
 }
 
-// find reads the list of all keys as the server sends it in small steps, and hangs up when it has seen enough. The protocol knows no way to go on later.
+// find reads the server's dump of all keys, and disconnects when it has enough. The protocol has no cursor to resume
+// from.
 func (s *memcachedServer) find(q search) (found, error) {
 	var f found
 	if err := s.send("lru_crawler metadump all"); err != nil {
@@ -122,7 +123,7 @@ func (s *memcachedServer) find(q search) (found, error) {
 	return f, nil
 }
 
-// keyWords gives a key as a meta command takes it: in base64 if it is no word.
+// keyWords formats a key for a meta command, in base64 if necessary.
 func keyWords(key string) string {
 	if key != "" && !strings.ContainsFunc(key, func(r rune) bool { return r <= ' ' || r == 0x7f }) {
 		return key
@@ -132,7 +133,7 @@ func keyWords(key string) string {
 
 func (s *memcachedServer) read(_ int, key string) (item, error) {
 	it := item{keyRow: keyRow{Name: key, Type: "item"}}
-	head, err := s.ask("mg " + keyWords(key) + " s t l h f u v") // u: looking is no use of the item
+	head, err := s.ask("mg " + keyWords(key) + " s t l h f u v") // u: does not count as an access
 	if err != nil || head == "EN" {
 		return it, err
 	}
@@ -176,7 +177,7 @@ func (s *memcachedServer) remove(_ int, key string) error {
 	return err
 }
 
-// expire counts from now: more than 30 days would be taken for a date.
+// expire takes a relative TTL, although the protocol reads more than 30 days as a Unix time.
 func (s *memcachedServer) expire(_ int, key string, after time.Duration) error {
 	at := int64(0)
 	if after > 0 {
@@ -208,7 +209,7 @@ func (s *memcachedServer) clients() (table, error) {
 		}
 	}
 	for i := range t.Rows {
-		t.Rows[i].ID = "" // they cannot be ended
+		t.Rows[i].ID = "" // they cannot be killed
 	}
 	return t, err
 }
@@ -231,13 +232,13 @@ func (s *memcachedServer) forget(string) error            { return errMissing }
 func (s *memcachedServer) settings() ([][2]string, error) { return s.stats("settings") }
 func (s *memcachedServer) set(name, value string) error   { return errMissing }
 
-// run sends the lines as they are, and no more: so the server answers all that is complete and hangs up.
+// run sends the lines verbatim and half-closes, so the server answers every complete request and disconnects.
 func (s *memcachedServer) run(text string) string {
 	if _, err := io.WriteString(s.conn, strings.TrimRight(text, "\r\n")+"\r\n"); err != nil {
 		return plain(err).Error()
 	}
 	if half, is := s.conn.(interface{ CloseWrite() error }); is {
-		_ = half.CloseWrite() // an error comes again with the reply
+		_ = half.CloseWrite() // reading the reply reports any error
 	} else {
 		_, _ = io.WriteString(s.conn, "quit\r\n")
 	}

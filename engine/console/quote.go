@@ -1,4 +1,4 @@
-// Bytes that users stored, as text.
+// Displaying stored bytes as text.
 
 package console
 
@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 )
 
-// quote gives bytes as text that shows all of them: what cannot be printed as \x00.
+// quote escapes unprintable bytes as \x00.
 func quote(s string) string {
 	if isPrintable(s) {
 		return s
@@ -18,14 +18,14 @@ func quote(s string) string {
 	return strings.ReplaceAll(q[1:len(q)-1], `\"`, `"`)
 }
 
-// isPrintable tells whether a text is one, lines and tabs included.
+// isPrintable reports whether a string has only printable characters, newlines and tabs.
 func isPrintable(s string) bool {
 	return utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool {
 		return !unicode.IsPrint(r) && r != '\n' && r != '\r' && r != '\t'
 	})
 }
 
-// short cuts a value that is one of many.
+// short truncates a value for a table cell.
 func short(s string) string {
 	const most = 500
 	if len(s) <= most {
@@ -38,7 +38,7 @@ func short(s string) string {
 	return s[:cut] + "… (" + strconv.Itoa(len(s)) + " bytes)"
 }
 
-// sentence writes an error as one.
+// sentence formats an error as a sentence.
 func sentence(err error) string {
 	text := err.Error()
 	first, size := utf8.DecodeRuneInString(text)

@@ -1,4 +1,4 @@
-// The Redis personality as the pages use it.
+// The console's backend for Redis.
 
 package console
 
@@ -33,7 +33,7 @@ func (s *redisServer) close() {
 	s.conn.Close()
 }
 
-// do runs one command. An error that the server answers is one here too.
+// do runs one command, and returns an error reply as an error.
 func (s *redisServer) do(words ...string) (reply, error) {
 	list, err := s.all([][]string{words})
 	if err != nil {
@@ -42,7 +42,7 @@ func (s *redisServer) do(words ...string) (reply, error) {
 	return list[0], errorOf(list[0])
 }
 
-// all runs several commands in one go.
+// all pipelines several commands.
 func (s *redisServer) all(commands [][]string) ([]reply, error) {
 	var out []byte
 	for _, words := range commands {
@@ -54,7 +54,7 @@ func (s *redisServer) all(commands [][]string) ([]reply, error) {
 	return s.exchange(out, len(commands))
 }
 
-// exchange sends requests and reads their replies, of which those before an error are good.
+// exchange sends requests and reads their replies. On an error it also returns the replies read so far.
 func (s *redisServer) exchange(out []byte, n int) (list []reply, err error) {
 	if _, err := s.conn.Write(out); err != nil {
 		return nil, plain(err)
@@ -70,7 +70,7 @@ func (s *redisServer) exchange(out []byte, n int) (list []reply, err error) {
 	return list, nil
 }
 
-// plain says in words what happened to a connection.
+// plain rewords a connection error for display.
 func plain(err error) error {
 	switch {
 	case errors.Is(err, replies.ErrTooLong):
@@ -78,7 +78,7 @@ func plain(err error) error {
 	case errors.Is(err, replies.ErrProtocol):
 		return errors.New("cannot parse the server's reply")
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return fmt.Errorf("the server did not reply within %.0f s", answerTime.Seconds())
+		return fmt.Errorf("the server did not reply within %.0f s", requestTimeout.Seconds())
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, net.ErrClosed):
 		return errors.New("the server closed the connection")
 	}
@@ -100,11 +100,11 @@ func (s *redisServer) choose(db int) error {
 
 const (
 	keysShown = 100                    // on one page
-	keysStep  = 1000                   // that one SCAN looks at, where few are wanted: some 100 µs
-	findTime  = 300 * time.Millisecond // for one page of keys, then the reader is asked whether to go on
+	keysStep  = 1000                   // the COUNT of a SCAN with few matches: a few hundred µs
+	findTime  = 300 * time.Millisecond // per page of keys; the user can then continue the scan
 )
 
-// escapeGlob makes a text stand for itself in a pattern.
+// escapeGlob quotes the special characters of a glob pattern.
 var escapeGlob = strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`, `]`, `\]`)
 
 func (s *redisServer) find(q search) (found, error) {
@@ -137,7 +137,7 @@ func (s *redisServer) find(q search) (found, error) {
 		}
 	}
 	slices.Sort(names)
-	names = slices.Compact(names) // a table that grows shows some twice
+	names = slices.Compact(names) // SCAN may return duplicates
 	commands := make([][]string, 0, 3*len(names))
 	for _, name := range names {
 		commands = append(commands, []string{"TYPE", name}, []string{"PTTL", name}, []string{"MEMORY", "USAGE", name, "SAMPLES", "5"})
@@ -152,7 +152,7 @@ func (s *redisServer) find(q search) (found, error) {
 	return f, nil
 }
 
-// keyRowOf reads what TYPE, PTTL and MEMORY USAGE have said. What the user may not ask stays empty.
+// keyRowOf parses the replies to TYPE, PTTL and MEMORY USAGE. A field stays empty if the user's ACL denies its command.
 func keyRowOf(name string, about []reply) keyRow {
 	row := keyRow{Name: name}
 	if errorOf(about[0]) == nil {
@@ -167,17 +167,17 @@ func keyRowOf(name string, about []reply) keyRow {
 	return row
 }
 
-// partsShown is how much of a collection a page shows, and bytesShown of a string.
+// partsShown limits the elements of a collection on a page, and bytesShown the bytes of a string.
 const (
 	partsShown = 100
 	bytesShown = 20 << 10
 )
 
-// contents is how to read the first parts of each type: its size, the command behind whose key comes the rest, and what the columns are.
+// contents describes how to read each type: the commands for its size and its first elements, and the columns.
 var contents = map[string]struct {
 	size, read string
 	rest       []string
-	cursor     bool // the parts are behind a cursor
+	cursor     bool // the reply starts with a cursor
 	columns    []string
 }{
 	"string": {"STRLEN", "GETRANGE", []string{"0", strconv.Itoa(bytesShown - 1)}, false, []string{"@Value"}},
@@ -246,7 +246,7 @@ func (s *redisServer) read(db int, key string) (item, error) {
 	return it, nil
 }
 
-// fields writes those of a stream's entry in one cell.
+// fields formats a stream entry's fields as one cell.
 func fields(v reply) string {
 	var parts []string
 	for _, pair := range pairsOf(v) {
@@ -302,7 +302,7 @@ func (s *redisServer) endClient(id string) error {
 	return err
 }
 
-// askLog has one of commandLogs answer. Users may have the right to SLOWLOG alone.
+// askLog queries one of commandLogs. A user's ACL may allow only SLOWLOG.
 func (s *redisServer) askLog(log string, words ...string) (reply, error) {
 	if log == "slow" {
 		return s.do(append([]string{"SLOWLOG"}, words...)...)
@@ -357,20 +357,21 @@ func (s *redisServer) set(name, value string) error {
 	return err
 }
 
-// run has the server itself cut each line into words, as it does for people with telnet.
+// run sends each line as an inline command, so the server splits it into arguments.
 func (s *redisServer) run(text string) string {
 	var out []byte
 	n := 0
 	for line := range strings.Lines(text) {
 		if line = strings.TrimSpace(line); line != "" {
-			out, n = append(append(append(out, ' '), line...), "\r\n"...), n+1 // with a blank in front no line is taken for the binary form
+			// the leading space keeps a line from being parsed as RESP
+			out, n = append(append(append(out, ' '), line...), "\r\n"...), n+1
 		}
 	}
 	list, err := s.exchange(out, n)
 	var shown []string
 	for _, one := range list {
 		text := formatReply(one)
-		if one.Kind == '$' && strings.Contains(one.Text, "\n") && isPrintable(one.Text) { // a report
+		if one.Kind == '$' && strings.Contains(one.Text, "\n") && isPrintable(one.Text) { // multi-line text, such as INFO
 			text = strings.TrimRight(one.Text, "\r\n")
 		}
 		shown = append(shown, text)

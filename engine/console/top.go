@@ -1,4 +1,4 @@
-// Top keys: the server's own report on what keys cost.
+// Top keys: the server's report on the keys with the most memory and traffic.
 
 package console
 
@@ -9,7 +9,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/console/page"
 )
 
-// topCommand is the command that makes the report, "" if the server has none.
+// topCommand returns the command that produces the report, or "" if the server has none.
 func (c *Console) topCommand() string {
 	for _, u := range c.of.Commands() {
 		if u.Name == "CACHESRV TOP" || u.Name == "stats top" {
@@ -19,16 +19,16 @@ func (c *Console) topCommand() string {
 	return ""
 }
 
-// topSection is a part of the report, and what that is made from.
+// topSection is a section of the report.
 type topSection struct {
 	Title, About string
-	Link         string // the query's name for what its last column holds, "" if it is nothing to look at
+	Link         string // the query parameter that links its last column; "" for no link
 	table
 }
 
 var topTitles = map[string]string{"prefixes": "Memory by prefix", "bigkeys": "Largest keys", "hotkeys": "Hot keys", "types": "Memory by type"}
 
-func (v *visit) top(at speaker) (shown, error) {
+func (v *visit) top(at backend) (shown, error) {
 	if v.topCommand() == "" {
 		return shown{}, errMissing
 	}
@@ -36,7 +36,8 @@ func (v *visit) top(at speaker) (shown, error) {
 	return shows("top", "Top keys", sectionsOf(lines)), err
 }
 
-// sectionsOf reads the report: "# section: what it is made from", and below it a line for each thing, name=value. The thing's own name comes last and may hold anything.
+// sectionsOf parses the report: a line "# section: description", followed by rows of name=value pairs. The last value
+// of a row is its subject, and may contain any bytes.
 func sectionsOf(lines []string) (list []topSection) {
 	for _, line := range lines {
 		if about, is := strings.CutPrefix(line, "# "); is {
@@ -55,7 +56,7 @@ func sectionsOf(lines []string) (list []topSection) {
 		if len(names) == 0 {
 			continue
 		}
-		last := len(names) - 1 // the thing's own name is what a reader looks for first
+		last := len(names) - 1 // the subject is shown first
 		if s.Columns == nil {
 			s.Columns = []string{"@" + strings.ToUpper(names[last][:1]) + names[last][1:]}
 			for _, n := range names[:last] {

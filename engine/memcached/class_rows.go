@@ -1,4 +1,4 @@
-// What there is once for each size class: the rows of stats items and stats slabs.
+// Statistics per size class: the rows of stats items and stats slabs.
 
 package memcached
 
@@ -11,17 +11,17 @@ import (
 	"github.com/cachesrv/cachesrv/engine/stat"
 )
 
-// sizeClass is what the store holds of blocks whose sizes have the same number.
+// sizeClass is the store's usage of the block sizes that map to one class.
 type sizeClass struct {
-	spans  int64 // runs of pages that are cut into blocks; a long block has one of its own
-	blocks int64 // that there is room for
+	spans  int64 // runs of pages that are divided into blocks; a large block has its own
+	blocks int64 // capacity
 	used   int64 // of those, in use: by items or by the tables
 	items  int64
 	bytes  int64 // of the items' blocks
 	held   int64 // bytes of the pages
 }
 
-// classes gives them by number. Blocks that cannot be moved are the store's wheels' and left out.
+// classes returns the usage by class. It omits immovable blocks, which belong to the timing wheels.
 func (e *Engine) classes(tx *core.Tx) *[classLimit]sizeClass {
 	all := new([classLimit]sizeClass)
 	for _, c := range e.store.Classes() {
@@ -51,41 +51,41 @@ func (e *Engine) classes(tx *core.Tx) *[classLimit]sizeClass {
 
 const pageBytes = 4096
 
-// classFigures are those of one size class.
-type classFigures struct {
+// classStats are the statistics of one size class.
+type classStats struct {
 	sizeClass
 	e       *Engine
 	id      int
-	in, age [evict.Segments]int64 // items in each queue, and how long those nearest to its tail are there
+	in, age [evict.Segments]int64 // items in each queue, and the age of those near its tail
 }
 
-// eachItems visits the size classes that have items or have lost some: counters do not vanish with the last item.
-func (e *Engine) eachItems(tx *core.Tx, visit func(c *classFigures)) {
+// eachItems visits the size classes that have or had items, so that counters outlive the last item.
+func (e *Engine) eachItems(tx *core.Tx, visit func(c *classStats)) {
 	census := e.takeCensus(tx)
 	for id, c := range e.classes(tx) {
 		if gone := &e.removals[id]; c.items > 0 || gone[evicted].Load() > 0 || gone[expired].Load() > 0 {
-			visit(&classFigures{c, e, id, census.share(id, c.items), census.age[id]})
+			visit(&classStats{c, e, id, census.share(id, c.items), census.age[id]})
 		}
 	}
 }
 
 // eachSlab visits the size classes that have pages.
-func (e *Engine) eachSlab(tx *core.Tx, visit func(c *classFigures)) {
+func (e *Engine) eachSlab(tx *core.Tx, visit func(c *classStats)) {
 	for id, c := range e.classes(tx) {
 		if c.spans > 0 {
-			visit(&classFigures{sizeClass: c, e: e, id: id})
+			visit(&classStats{sizeClass: c, e: e, id: id})
 		}
 	}
 }
 
 func (x *call) reportItems() {
-	x.e.eachItems(x.tx, func(c *classFigures) { writeRows(x, "items:"+strconv.Itoa(c.id)+":", itemRows, c) })
+	x.e.eachItems(x.tx, func(c *classStats) { writeRows(x, "items:"+strconv.Itoa(c.id)+":", itemRows, c) })
 }
 
-// reportSlabs writes the store's size classes. In all it is the memory that the store holds of the system.
+// reportSlabs writes the size classes. Their total is the memory that the store has taken from the system.
 func (x *call) reportSlabs() {
 	active := int64(0)
-	x.e.eachSlab(x.tx, func(c *classFigures) {
+	x.e.eachSlab(x.tx, func(c *classStats) {
 		active++
 		writeRows(x, strconv.Itoa(c.id)+":", slabRows, c)
 	})
@@ -93,34 +93,34 @@ func (x *call) reportSlabs() {
 	x.statNum("total_malloced", x.e.store.Memory().Mapped)
 }
 
-// classSamples gives the rows of all classes to monitoring.
+// classSamples reports the rows of all classes to monitoring.
 func (e *Engine) classSamples(tx *core.Tx, give func(stat.Sample)) {
-	slab := func(c *classFigures) stat.Label { return stat.Label{Name: "slab", Value: strconv.Itoa(c.id)} }
-	e.eachItems(tx, func(c *classFigures) { stat.Samples(itemRows, c, give, slab(c)) })
-	e.eachSlab(tx, func(c *classFigures) { stat.Samples(slabRows, c, give, slab(c)) })
+	slab := func(c *classStats) stat.Label { return stat.Label{Name: "slab", Value: strconv.Itoa(c.id)} }
+	e.eachItems(tx, func(c *classStats) { stat.Samples(itemRows, c, give, slab(c)) })
+	e.eachSlab(tx, func(c *classStats) { stat.Samples(slabRows, c, give, slab(c)) })
 }
 
-type classRowOf = stat.Row[*classFigures]
+type classRowOf = stat.Row[*classStats]
 
-// What the original tells of its queues are figures of COLD under policies that have none.
+// Under policies without queues, memcached's queue statistics are reported as those of COLD.
 var itemRows = []classRowOf{
-	stat.Gauge("number", "Items of a size class.", "slab_current_items", func(c *classFigures) any { return c.items }),
-	stat.Gauge("number_hot", "Items of a size class in the HOT queue.", "slab_hot_items", func(c *classFigures) any { return c.in[evict.Hot] }),
-	stat.Gauge("number_warm", "Items of a size class in the WARM queue.", "slab_warm_items", func(c *classFigures) any { return c.in[evict.Warm] }),
-	stat.Gauge("number_cold", "Items of a size class in the COLD queue.", "slab_cold_items", func(c *classFigures) any { return c.in[evict.Cold] }),
-	stat.Gauge("number_temp", "Items of a size class in the TEMP queue (short TTL).", "slab_temporary_items", func(c *classFigures) any {
+	stat.Gauge("number", "Items of a size class.", "slab_current_items", func(c *classStats) any { return c.items }),
+	stat.Gauge("number_hot", "Items of a size class in the HOT queue.", "slab_hot_items", func(c *classStats) any { return c.in[evict.Hot] }),
+	stat.Gauge("number_warm", "Items of a size class in the WARM queue.", "slab_warm_items", func(c *classStats) any { return c.in[evict.Warm] }),
+	stat.Gauge("number_cold", "Items of a size class in the COLD queue.", "slab_cold_items", func(c *classStats) any { return c.in[evict.Cold] }),
+	stat.Gauge("number_temp", "Items of a size class in the TEMP queue (short TTL).", "slab_temporary_items", func(c *classStats) any {
 		if c.e.conf.Int("temporary-ttl") < 0 {
 			return nil
 		}
 		return c.in[evict.Temp]
 	}),
-	stat.Gauge("age_hot", "Idle time in seconds of the oldest HOT item of a size class.", "slab_hot_age_seconds", func(c *classFigures) any { return c.age[evict.Hot] }),
-	stat.Gauge("age_warm", "Idle time in seconds of the oldest WARM item of a size class.", "slab_warm_age_seconds", func(c *classFigures) any { return c.age[evict.Warm] }),
-	stat.Gauge("age", "Idle time in seconds of the oldest item of a size class.", "slab_items_age_seconds", func(c *classFigures) any { return c.age[evict.Cold] }),
-	stat.Gauge("mem_requested", "Bytes of the blocks of a size class that hold items.", "slab_mem_requested_bytes", func(c *classFigures) any { return c.bytes }), // whole blocks
+	stat.Gauge("age_hot", "Idle time in seconds of the oldest HOT item of a size class.", "slab_hot_age_seconds", func(c *classStats) any { return c.age[evict.Hot] }),
+	stat.Gauge("age_warm", "Idle time in seconds of the oldest WARM item of a size class.", "slab_warm_age_seconds", func(c *classStats) any { return c.age[evict.Warm] }),
+	stat.Gauge("age", "Idle time in seconds of the oldest item of a size class.", "slab_items_age_seconds", func(c *classStats) any { return c.age[evict.Cold] }),
+	stat.Gauge("mem_requested", "Bytes of the blocks of a size class that hold items.", "slab_mem_requested_bytes", func(c *classStats) any { return c.bytes }), // whole blocks
 	removed("evicted", "Items of a size class that were evicted.", "slab_items_evicted_total", evicted),
 	removed("evicted_nonzero", "Evicted items of a size class that had a TTL.", "slab_items_evicted_nonzero_total", evictedTimed),
-	stat.Gauge("evicted_time", "Idle time in seconds of the most recently evicted item of a size class.", "slab_items_evicted_time_seconds", func(c *classFigures) any { return c.e.evictedIdle[c.id].Load() }),
+	stat.Gauge("evicted_time", "Idle time in seconds of the most recently evicted item of a size class.", "slab_items_evicted_time_seconds", func(c *classStats) any { return c.e.evictedIdle[c.id].Load() }),
 	ofClass("outofmemory", "Items of a size class rejected because memory ran out.", "slab_items_outofmemory_total", classNoMemory),
 	stat.Text("tailrepairs", none),
 	stat.Text("reclaimed", none),
@@ -140,14 +140,14 @@ var itemRows = []classRowOf{
 	queued("hits_to_temp", hitsHelp, "slab_lru_hits_total lru=temporary", segmentCount(evict.Temp)),
 }
 
-// What the original calls a page is a span here.
+// A span corresponds to a page in memcached.
 var slabRows = []classRowOf{
-	stat.Gauge("chunk_size", "Block size of a size class in bytes.", "slab_chunk_size_bytes", func(c *classFigures) any { return classSize(c.id) }),
-	stat.Gauge("chunks_per_page", "Blocks per page of a size class.", "slab_chunks_per_page", func(c *classFigures) any { return c.blocks / c.spans }),
-	stat.Gauge("total_pages", "Pages of a size class.", "slab_current_pages", func(c *classFigures) any { return c.spans }),
-	stat.Gauge("total_chunks", "Blocks of a size class.", "slab_current_chunks", func(c *classFigures) any { return c.blocks }),
-	stat.Gauge("used_chunks", "Blocks of a size class in use.", "slab_chunks_used", func(c *classFigures) any { return c.used }),
-	stat.Gauge("free_chunks", "Free blocks of a size class.", "slab_chunks_free", func(c *classFigures) any { return c.blocks - c.used }),
+	stat.Gauge("chunk_size", "Block size of a size class in bytes.", "slab_chunk_size_bytes", func(c *classStats) any { return classSize(c.id) }),
+	stat.Gauge("chunks_per_page", "Blocks per page of a size class.", "slab_chunks_per_page", func(c *classStats) any { return c.blocks / c.spans }),
+	stat.Gauge("total_pages", "Pages of a size class.", "slab_current_pages", func(c *classStats) any { return c.spans }),
+	stat.Gauge("total_chunks", "Blocks of a size class.", "slab_current_chunks", func(c *classStats) any { return c.blocks }),
+	stat.Gauge("used_chunks", "Blocks of a size class in use.", "slab_chunks_used", func(c *classStats) any { return c.used }),
+	stat.Gauge("free_chunks", "Free blocks of a size class.", "slab_chunks_free", func(c *classStats) any { return c.blocks - c.used }),
 	stat.Text("free_chunks_end", none),
 	ofClass("get_hits", slabHelp, "slab_commands_total command=get status=hit", classGetHits),
 	ofClass("cmd_set", slabHelp, "slab_commands_total command=set status=hit", classSets),
@@ -165,19 +165,19 @@ const (
 )
 
 // none is zero for a class.
-func none(*classFigures) any { return 0 }
+func none(*classStats) any { return 0 }
 
-// removed is a row of items that the store removed by itself.
+// removed returns a row that counts expired or evicted items.
 func removed(name, help, metric string, what removalCount) classRowOf {
-	return stat.Counter(name, help, metric, func(c *classFigures) any { return int64(c.e.removals[c.id][what].Load()) })
+	return stat.Counter(name, help, metric, func(c *classStats) any { return int64(c.e.removals[c.id][what].Load()) })
 }
 
-// ofClass is a row of what the workers count by class.
+// ofClass returns a row for a per-class counter of the workers.
 func ofClass(name, help, metric string, what classCount) classRowOf {
-	return stat.Counter(name, help, metric, func(c *classFigures) any { return c.e.ofClass(c.id, what) })
+	return stat.Counter(name, help, metric, func(c *classStats) any { return c.e.ofClass(c.id, what) })
 }
 
-// queued is a row of what happened to the queues of a class.
+// queued returns a row for a counter of a class's queues.
 func queued(name, help, metric string, what segmentCount) classRowOf {
-	return stat.Counter(name, help, metric, func(c *classFigures) any { return c.e.segmentsOf(c.id, what) })
+	return stat.Counter(name, help, metric, func(c *classStats) any { return c.e.segmentsOf(c.id, what) })
 }

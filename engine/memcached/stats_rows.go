@@ -1,5 +1,5 @@
-// The rows of the general report, in the original's order. Figures about its slab pages, its crawler thread and its log are
-// zero: these parts do not exist here.
+// The rows of the general stats report, in memcached's order. Statistics of its slab pages, crawler thread and log are
+// zero, because those parts do not exist here.
 
 package memcached
 
@@ -18,15 +18,15 @@ import (
 	"github.com/cachesrv/cachesrv/engine/stat"
 )
 
-// statRow is one statistic. Read gives nil where there is nothing to show.
+// statRow is one statistic. Read returns nil to omit it.
 type statRow = stat.Row[*reading]
 
-// reading is what one report is made from.
+// reading is the data of one report.
 type reading struct {
 	e            *Engine
 	now          time.Time
 	net          engine.Stats
-	conns, most  int // connections, and how many there may be
+	conns, most  int // current and maximum connections
 	store        core.Stats
 	memory       core.Memory
 	user, system time.Duration // of CPU
@@ -41,12 +41,12 @@ func (e *Engine) reading() *reading {
 	return r
 }
 
-// reportGeneral writes the figures of the server.
+// reportGeneral writes the general report.
 func (x *call) reportGeneral() {
 	writeRows(x, "", generalRows, x.e.reading())
 }
 
-// writeRows writes a line for each row that has something to show.
+// writeRows writes a line for each row that has a value.
 func writeRows[F any](x *call, before string, rows []stat.Row[F], from F) {
 	var text []byte
 	for i := range rows {
@@ -57,16 +57,16 @@ func writeRows[F any](x *call, before string, rows []stat.Row[F], from F) {
 	}
 }
 
-// Samples gives all numbers to monitoring.
+// Samples reports all metrics to monitoring.
 func (e *Engine) Samples(give func(stat.Sample)) {
 	r := e.reading()
 	stat.Samples(generalRows, r, give)
-	stat.Samples(beyondRows, r, give)
+	stat.Samples(monitoringRows, r, give)
 	tx := e.store.NewTx()
 	if tx.TryEnter() {
 		defer tx.Leave()
 		e.classSamples(tx, give)
-	} else { // somebody has the store to himself
+	} else { // the store is held exclusively
 		tx = nil
 	}
 	e.insight.Samples(tx, int(e.conf.Int("metrics-prefixes")), insight.Names{}, give)
@@ -74,10 +74,10 @@ func (e *Engine) Samples(give func(stat.Sample)) {
 
 var generalRows = slices.Concat(serverRows, countRows, trafficRows, storeRows, udpRows, replicationRows, groupRows)
 
-// beyondRows are for monitoring alone.
-var beyondRows = append(delivery.Rows[*reading](), stat.Gauge("up", "1 while the server responds.", "", func(*reading) any { return 1 }))
+// monitoringRows are metrics that stats does not report.
+var monitoringRows = append(delivery.Rows[*reading](), stat.Gauge("up", "1 while the server responds.", "", func(*reading) any { return 1 }))
 
-// zero reads what exists in the original alone, for those who look for it.
+// zero reads a statistic that exists only in memcached, for clients that expect it.
 func zero(*reading) any { return 0 }
 
 var serverRows = []statRow{
@@ -118,12 +118,12 @@ var serverRows = []statRow{
 	stat.Text("reserved_fds", zero),
 }
 
-// commandsHelp is that of commands_total, which several rows make.
+// commandsHelp is the help text of commands_total, which several rows share.
 const commandsHelp = "Commands, by outcome."
 
 var countRows = []statRow{
 	count(cmdGet, "cmd_get", "Keys that were read.", "gets_total"),
-	// The original counts a cas as a set too; monitoring tells them apart.
+	// memcached also counts a cas as a set; the metrics keep them apart.
 	stat.Counter("cmd_set", commandsHelp, "commands_total command=set status=hit", func(r *reading) any {
 		n := r.e.sum(cmdSet)
 		return stat.Shown{Text: strconv.FormatUint(n, 10), Value: float64(n) - float64(r.e.sum(casHits)+r.e.sum(casMisses)+r.e.sum(casBadval))}
@@ -152,7 +152,7 @@ var countRows = []statRow{
 	count(authErrors, "auth_errors", "Failed authentications.", "auth_errors_total"),
 }
 
-// count is a row of what the workers count.
+// count returns a row for a counter of the workers.
 func count(c counter, name, help, metric string) statRow {
 	return stat.Counter(name, help, metric, func(r *reading) any { return r.e.sum(c) })
 }
@@ -174,7 +174,7 @@ var trafficRows = []statRow{
 	count(connYields, "conn_yields", "Times that a connection yielded to other connections.", "connections_yielded_total"),
 }
 
-// storeRows are about what the store holds.
+// storeRows describe the store's contents.
 var storeRows = []statRow{
 	stat.Text("hash_power_level", func(r *reading) any { return bits.Len64(uint64(r.memory.Tables/8)|1) - 1 }),
 	stat.Gauge("hash_bytes", "Bytes used by hash tables.", "", func(r *reading) any { return r.memory.Tables }),
@@ -219,7 +219,7 @@ var storeRows = []statRow{
 	stat.Gauge("mapped_memory", "Bytes of pages that the store holds.", "malloced_bytes", func(r *reading) any { return r.memory.Mapped }),
 }
 
-// segment is a row of what happened to the queues of all size classes.
+// segment returns a row for a queue counter, summed over all size classes.
 func segment(name, help, metric string, what segmentCount) statRow {
 	return stat.Counter(name, help, metric, func(r *reading) any { return r.e.segmentsOf(-1, what) })
 }
@@ -230,7 +230,7 @@ var udpRows = []statRow{
 	datagrams("udp_too_large", "Responses that were too large for UDP.", "udp_too_large_total", func(u *udpTally) int64 { return u.tooLarge.Load() }),
 }
 
-// datagrams is a row of what there is only with a UDP port.
+// datagrams returns a row that exists only with a UDP port.
 func datagrams(name, help, metric string, read func(u *udpTally) int64) statRow {
 	return stat.Counter(name, help, metric, func(r *reading) any {
 		if r.e.conf.Int("udp-port") == 0 {
@@ -299,7 +299,7 @@ func inGroup(read func(*membership) any) func(*reading) any {
 	}
 }
 
-// asReplica reads what there is only while the server follows another one.
+// asReplica shows a row only while the server is a replica.
 func asReplica(read func(*replica) any) func(*reading) any {
 	return func(r *reading) any {
 		if replica := r.e.replica.Load(); replica.follows() {

@@ -1,4 +1,4 @@
-// stats top: what keys cost.
+// stats top and stats advise: big keys, hot keys and hit ratio prediction.
 
 package memcached
 
@@ -46,7 +46,7 @@ func cmdStatsTop(x *call) string {
 	return replyEnd
 }
 
-// cmdStatsAdvise tells what the hit rate would be with other memory and policies.
+// cmdStatsAdvise predicts the hit ratio for other memory limits and policies.
 func cmdStatsAdvise(x *call) string {
 	lines, n := x.e.insight.Advise(), 0
 	for i, line := range lines {

@@ -1,18 +1,18 @@
-// Which of ElastiCache's current node types does for a node.
+// Choosing among ElastiCache's current node types.
 
 package estimate
 
 import "github.com/cachesrv/cachesrv/service/nodetype"
 
-// NodeType is one: what a node has.
+// NodeType describes a node type's resources.
 type NodeType struct {
 	Name    string  `json:"name"`
 	Memory  float64 `json:"memory_gib"`
 	CPUs    int     `json:"cpus"`
-	Network float64 `json:"network_gbps"` // for as long as one likes
+	Network float64 `json:"network_gbps"` // the sustained bandwidth
 }
 
-// nodeTypes are in the order of their prices, without their memory. Larger shards than the last are not planned.
+// nodeTypes are in order of price, with their memory omitted. No shard is planned larger than the last.
 var nodeTypes = []NodeType{
 	{Name: "cache.t4g.micro", CPUs: 2, Network: 0.064},
 	{Name: "cache.t4g.small", CPUs: 2, Network: 0.128},
@@ -27,7 +27,7 @@ var nodeTypes = []NodeType{
 	{Name: "cache.r7g.4xlarge", CPUs: 16, Network: 7.5},
 }
 
-// smallest is the first type with so much memory for data, so many processors and so many Gbit/s.
+// smallest returns the first type with enough memory for data, CPUs and bandwidth in Gbit/s.
 func smallest(maxmemory int64, cpus int, network float64) (NodeType, bool) {
 	memory := nodetype.Memory()
 	for _, t := range nodeTypes {

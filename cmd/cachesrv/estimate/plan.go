@@ -7,18 +7,18 @@ import (
 	"math"
 )
 
-// Load is what a cache has to bear.
+// Load is the workload of a cache.
 type Load struct {
 	Keys     float64
-	KeyBytes float64 // as Weigh gives them
-	Replicas int     // copies of each shard beside the primary
-	Requests float64 // a second, to all keys
-	Bytes    float64 // that a request moves, on average
-	Spare    float64 // part of the memory that stays free, for growth and the buffers of clients
-	Host     int64   // bytes of memory that each host has; 0: say what they need
+	KeyBytes float64 // the result of Weigh
+	Replicas int     // replicas per shard
+	Requests float64 // per second, for all keys
+	Bytes    float64 // the mean size of a request
+	Spare    float64 // the fraction of memory kept free for growth and client buffers
+	Host     int64   // memory per host in bytes; 0: compute it
 }
 
-// Plan is an answer.
+// Plan is a capacity estimate.
 type Plan struct {
 	Data      int64    `json:"data_bytes"`
 	MaxMemory int64    `json:"maxmemory_bytes"` // of each node
@@ -30,8 +30,8 @@ type Plan struct {
 	HostCPUs  int      `json:"host_cpus"`
 }
 
-// What is reckoned with. A processor answers more than 100,000 requests a second (docs/performance.md) and should be no busier than about half; a process takes up to
-// 11 % more than maxmemory while values change their sizes, and some MB of its own.
+// Assumptions. A CPU serves more than 100,000 requests per second (docs/performance.md), and should be at most about
+// half busy. A process uses up to 11% more than maxmemory while value sizes change, plus a few MB.
 const (
 	requestsOfCPU = 60_000
 	beyondLimit   = 1.15
@@ -41,7 +41,8 @@ const (
 	mostShards    = 500
 )
 
-// Make finds the fewest shards for which there is a node type, and that type. A shard of more than about 100 GB takes long to copy: it is parted before.
+// Make finds the fewest shards for which a node type exists, and that type. It keeps shards below about 100 GB, beyond
+// which a full sync is slow.
 func (l Load) Make() (Plan, error) {
 	if l.Keys < 0 || l.Replicas < 0 || l.Replicas > 5 || l.Spare < 0 || l.Spare >= 1 {
 		return Plan{}, errors.New("keys must not be negative, replicas must be 0 to 5, and spare memory must be below 100 percent")
@@ -59,10 +60,10 @@ func (l Load) Make() (Plan, error) {
 	return Plan{}, errors.New("the cache does not fit into 500 shards of the largest node type, or of hosts of this size")
 }
 
-// node is the memory that a node's process needs.
+// node returns the memory that a node's process needs.
 func (p *Plan) node() int64 { return int64(float64(p.MaxMemory)*beyondLimit) + processBytes }
 
-// fit is how many such nodes a host has room for.
+// fit returns the number of such nodes that fit on a host.
 func (l *Load) fit(node int64) int {
 	if l.Host == 0 {
 		return 1
@@ -70,7 +71,7 @@ func (l *Load) fit(node int64) int {
 	return int(float64(l.Host) * (1 - hostSpare) / float64(node))
 }
 
-// onHosts spreads the nodes: copies of one shard lie on different hosts.
+// onHosts places the nodes, with those of one shard on different hosts.
 func (p Plan) onHosts(l Load, cpus int) Plan {
 	p.Nodes = p.Shards * (1 + l.Replicas)
 	p.Hosts = 1 + l.Replicas

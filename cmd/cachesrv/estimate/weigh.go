@@ -1,6 +1,6 @@
-// Package estimate says what a cache will need before there is any traffic: memory, node type and hosts.
+// Package estimate predicts the memory, node type and hosts that a cache will need.
 //
-// This file weighs keys: it puts some of them into a store as servers have it, so the figure is the real store's.
+// This file measures the size of keys by inserting a sample into a real store.
 package estimate
 
 import (
@@ -20,7 +20,7 @@ type Data struct {
 	Engine    config.Engines
 	Type      string // of the values: one of Kinds
 	KeySize   int
-	ValueSize [2]int // from … to; of a collection's elements, with a hash's field and a sorted set's member being a name of nameSize
+	ValueSize [2]int // minimum and maximum, per element in a collection; hash fields and sorted set members have nameSize
 	Elements  int    // of a collection
 	Expire    bool   // the keys have an expiry
 }
@@ -28,10 +28,10 @@ type Data struct {
 // nameSize is the length of a hash's fields.
 const nameSize = 10
 
-// Kinds are the types of values that can be weighed.
+// Kinds returns the value types that can be measured.
 func Kinds() []string { return []string{"string", "hash", "list", "set", "zset"} }
 
-// So much data is weighed, about: some 0.1 s of work.
+// The size of the sample, which takes about 0.1 s to insert.
 const (
 	sampleBytes    = 32 << 20
 	sampleKeys     = 50_000
@@ -39,7 +39,7 @@ const (
 	sampleLeast    = 16 // keys
 )
 
-// Weigh gives the bytes that a key takes of maxmemory, on average, its share of all tables included.
+// Weigh returns the mean bytes of maxmemory that a key uses, including its share of the tables.
 func (d Data) Weigh() (float64, error) {
 	if err := d.check(); err != nil {
 		return 0, err
@@ -64,7 +64,7 @@ func (d Data) Weigh() (float64, error) {
 	n = max(n, sampleLeast)
 	var half int64
 	for i := range 2 * n {
-		if i == n { // what an empty store takes does not count
+		if i == n { // excludes the overhead of an empty store
 			half = store.Memory().Used
 		}
 		if err := w.add(i); err != nil {
@@ -144,7 +144,7 @@ func (w *weigher) add(i int) (err error) {
 	return err
 }
 
-// text is a value of a random length.
+// text returns a value of random length.
 func (w *weigher) text() []byte {
 	b := make([]byte, w.ValueSize[0]+w.rand.IntN(w.ValueSize[1]-w.ValueSize[0]+1))
 	for i := range b {
@@ -153,10 +153,10 @@ func (w *weigher) text() []byte {
 	return b
 }
 
-// member is a text that no other element has.
+// member returns a unique element.
 func (w *weigher) member(e int) []byte { return w.name(e, max(len(w.text()), 1)) }
 
-// name is number i with letters behind it, so many bytes; a short one may have fewer digits than it takes.
+// name returns the number i, padded with letters or truncated to size bytes.
 func (w *weigher) name(i, size int) []byte {
 	b := fmt.Appendf(nil, "%x", i)
 	for len(b) < size {

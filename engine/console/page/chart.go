@@ -1,4 +1,4 @@
-// Chart: a figure over time as a small SVG. The template draws it; here are the lines.
+// Chart: the geometry of a time series chart, which a template renders as SVG.
 
 package page
 
@@ -8,36 +8,36 @@ import (
 	"strings"
 )
 
-// The size of a picture in its own units; it is stretched to its place on the page.
+// The size of a chart in SVG units. It is scaled to fit the page.
 const (
 	width  = 300.0
 	height = 64.0
 )
 
-// Chart is one picture.
+// Chart is one chart.
 type Chart struct {
 	Title string
 	Lines []Line
-	Top   string // what the upper edge stands for
-	Sum   string // the picture in words, for those who do not see it
+	Top   string // the label of the upper edge
+	Sum   string // a text alternative for screen readers
 }
 
-// Line is one of the figures in it. Now is its latest value.
+// Line is one series of a chart. Now is its latest value.
 type Line struct{ Name, Now, Path, Area string }
 
-// Series is a figure over time, NaN where there was none.
+// Series is a time series, with NaN for missing values.
 type Series struct {
 	Name   string
 	Values []float64
 }
 
-// Unit is what figures are counted in.
+// Unit is the unit of a chart's values.
 type Unit struct {
 	Write func(float64) string
-	Step  float64 // from one unit to the next larger: 1024 or 1000
+	Step  float64 // the factor between prefixes: 1024 or 1000
 }
 
-// Draw makes a picture of one or more series of one length. full is the least that the upper edge stands for.
+// Draw returns a chart of one or more series of equal length. full is the minimum of the upper edge.
 func Draw(title string, unit Unit, full float64, series ...Series) Chart {
 	c := Chart{Title: title}
 	top := full
@@ -67,7 +67,7 @@ func Draw(title string, unit Unit, full float64, series ...Series) Chart {
 		}
 		l.Path, l.Area = trace(s.Values, top)
 		if i > 0 {
-			l.Area = "" // one that covers another would hide it
+			l.Area = "" // overlapping areas would hide each other
 		}
 		c.Lines = append(c.Lines, l)
 		words = append(words, strings.TrimSpace(s.Name+" "+l.Now))
@@ -76,7 +76,7 @@ func Draw(title string, unit Unit, full float64, series ...Series) Chart {
 	return c
 }
 
-// trace gives the line through the values, and the area below it.
+// trace returns the SVG paths of the line and of the area below it.
 func trace(values []float64, top float64) (path, area string) {
 	var line, fill []byte
 	step, begun, x := width/float64(max(len(values)-1, 1)), false, 0.0
@@ -111,7 +111,7 @@ func appendPoint(b []byte, x, y float64) []byte {
 	return strconv.AppendFloat(b, math.Round(10*y)/10, 'f', -1, 64)
 }
 
-// round gives the next of 1, 1.5, 2, 3, 5, 8 and 10 times a power of ten, in the unit that it is shown in.
+// round rounds up to 1, 1.5, 2, 3, 5, 8 or 10 times a power of ten, in the displayed unit.
 func (u Unit) round(n float64) float64 {
 	unit := math.Pow(u.Step, math.Floor(math.Log(n)/math.Log(u.Step)))
 	ten := unit * math.Pow(10, math.Floor(math.Log10(n/unit)))

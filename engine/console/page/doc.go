@@ -1,3 +1,3 @@
-// Package page is what all pages of a console have in common: their frame and looks, pictures of figures over time, who is logged in, and the guard against
-// other sites. The pages themselves are html/template files of the package that uses it, so whatever users stored stays text.
+// Package page holds what the consoles share: layout and styles, charts, login sessions and cross-site protection. The
+// pages are html/template files of the importing package, so stored data is always escaped.
 package page

@@ -1,4 +1,4 @@
-// Frame: the templates of a console, and what surrounds each page.
+// Frame: a console's templates and common layout.
 
 package page
 
@@ -18,7 +18,7 @@ import (
 //go:embed frame.html style.css script.js
 var files embed.FS
 
-// Frame holds the pages that lie below one path.
+// Frame holds the pages below one path.
 type Frame struct {
 	base  string
 	pages map[string]*template.Template
@@ -33,18 +33,18 @@ type View struct {
 	Base    string // the path of the console, "/console"; set by Show
 	Title   string // of this page
 	Of      string // the server or service that it is about
-	State   string // what that does, "" if it serves
+	State   string // why that is not serving; "" if it is
 	Menu    []Link
 	Here    string // the menu's entry that the page belongs to
-	User    string // who is logged in, "" for nobody
-	Login   bool   // one may log in, for more than what can be seen without
-	Done    string // what has just been done
-	Problem string // what went wrong
+	User    string // the logged-in user, or ""
+	Login   bool   // logging in is possible, and gives more access
+	Done    string // a confirmation of the last action
+	Problem string // an error message
 	Status  int    // 0 for 200
 	Data    any
 }
 
-// NewFrame reads the pages, each of which defines the template "page". A page that cannot be parsed is a bug and panics.
+// NewFrame parses the pages, each of which defines the template "page". It panics on a parse error, which is a bug.
 func NewFrame(base string, pages fs.FS, functions template.FuncMap, log hclog.Logger) *Frame {
 	f := &Frame{base: base, pages: map[string]*template.Template{}, log: log}
 	frame := template.Must(template.New("frame.html").Funcs(functions).Funcs(template.FuncMap{"bytes": Bytes, "count": Count}).ParseFS(files, "frame.html"))
@@ -59,7 +59,7 @@ func NewFrame(base string, pages fs.FS, functions template.FuncMap, log hclog.Lo
 	return f
 }
 
-// Show answers with a page.
+// Show renders a page.
 func (f *Frame) Show(w http.ResponseWriter, name string, v View) {
 	v.Base = f.base
 	var b bytes.Buffer
@@ -73,10 +73,10 @@ func (f *Frame) Show(w http.ResponseWriter, name string, v View) {
 	if v.Status != 0 {
 		w.WriteHeader(v.Status)
 	}
-	_, _ = b.WriteTo(w) // who has gone needs no answer
+	_, _ = b.WriteTo(w) // fails only if the client has disconnected
 }
 
-// Static answers with the style sheet and the script.
+// Static serves the style sheet and the script.
 func (f *Frame) Static(routes *http.ServeMux) {
 	for name, kind := range map[string]string{"style.css": "text/css", "script.js": "text/javascript"} {
 		body, err := files.ReadFile(name)
@@ -91,19 +91,19 @@ func (f *Frame) Static(routes *http.ServeMux) {
 	}
 }
 
-// policy lets pages load nothing but the console's own files, send forms nowhere else, and be framed by nobody.
+// policy allows only the console's own resources and form targets, and forbids framing.
 const policy = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
-// maxForm bounds what a form may bring.
+// maxForm bounds the size of a form.
 const maxForm = 1 << 20
 
-// Guard refuses forms that other sites send, and has browsers keep to what the pages are.
+// Guard rejects cross-site forms and sets the security headers.
 func Guard(next http.Handler) http.Handler {
 	return http.NewCrossOriginProtection().Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
 		h.Set("Content-Security-Policy", policy)
 		h.Set("X-Content-Type-Options", "nosniff")
-		h.Set("Referrer-Policy", "same-origin") // not no-referrer: the browser would hide from us whose a form is
+		h.Set("Referrer-Policy", "same-origin") // no-referrer would hide the origin of a form
 		h.Set("Cross-Origin-Opener-Policy", "same-origin")
 		h.Set("Cache-Control", "no-store")
 		r.Body = http.MaxBytesReader(w, r.Body, maxForm)

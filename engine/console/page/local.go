@@ -1,4 +1,4 @@
-// Whether a browser is on this machine.
+// Detecting requests from this host.
 
 package page
 
@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// FromHere tells whether a browser on this machine asks for a page of this machine. The name in the request counts too: another site's name may lead here, whose
-// scripts could then read the pages. What a proxy has passed on comes from anywhere.
+// FromHere reports whether a request comes from a browser on this host. The Host header has to name this host too, or
+// DNS rebinding would let another site's scripts read the pages. A proxied request is never local.
 func FromHere(r *http.Request) bool {
 	peer, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil || !peer.Addr().Unmap().IsLoopback() {

@@ -1,4 +1,4 @@
-// Numbers as people read them.
+// Formatting of numbers for display.
 
 package page
 
@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Bytes gives a size with three digits or so: 1.25 GB, a kilobyte being 1,024 bytes.
+// Bytes formats a size with about three digits, such as 1.25 GB. A kilobyte is 1,024 bytes.
 func Bytes(n float64) string {
 	for _, unit := range []string{"B", "KB", "MB", "GB"} {
 		if math.Abs(n) < 1000 {
@@ -19,7 +19,7 @@ func Bytes(n float64) string {
 	return digits(n) + " TB"
 }
 
-// Count gives a number in full up to 99,999, then with three digits or so.
+// Count formats a number in full up to 99,999, and with about three digits beyond.
 func Count(n float64) string {
 	if math.Abs(n) < 1e5 {
 		return thousands(n)
@@ -32,10 +32,10 @@ func Count(n float64) string {
 	return digits(n/1000) + " T"
 }
 
-// Share gives a part of one in percent.
+// Share formats a fraction as a percentage.
 func Share(n float64) string { return digits(100*n) + " %" }
 
-// Micros gives microseconds in a unit that fits.
+// Micros formats microseconds in a suitable unit.
 func Micros(n float64) string {
 	switch {
 	case n < 1000:
@@ -46,7 +46,7 @@ func Micros(n float64) string {
 	return digits(n/1e6) + " s"
 }
 
-// Span gives a time in its two largest units: 3 d 4 h.
+// Span formats a duration in its two largest units: 3 d 4 h.
 func Span(d time.Duration) string {
 	units := []struct {
 		name string

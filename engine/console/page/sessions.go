@@ -1,4 +1,4 @@
-// Sessions: who is logged in, by a cookie that says nothing by itself.
+// Sessions: logins, identified by an opaque cookie.
 
 package page
 
@@ -10,16 +10,17 @@ import (
 )
 
 const (
-	idleTime    = time.Hour // without a page, then the login is forgotten
-	maxSessions = 1000      // of all users; the one that was idle for longest makes room
+	idleTime    = time.Hour // a session expires after this long without a request
+	maxSessions = 1000      // of all users; the longest idle one is evicted
 )
 
-// Sessions holds what is known of everybody who is logged in. Each console has its own, and its own name for the cookie: cookies do not tell ports apart.
+// Sessions holds the state of logged-in users. Each console needs its own cookie name, because cookies are shared
+// between ports.
 type Sessions[T any] struct {
 	Cookie, Path string
 	Now          func() time.Time
 
-	mu   sync.Mutex // guards what follows
+	mu   sync.Mutex // guards the fields below
 	list map[string]*session[T]
 }
 
@@ -28,7 +29,7 @@ type session[T any] struct {
 	seen time.Time
 }
 
-// Begin logs the browser in.
+// Begin starts a session.
 func (s *Sessions[T]) Begin(w http.ResponseWriter, r *http.Request, of T) {
 	s.End(w, r)
 	token := rand.Text()
@@ -54,7 +55,7 @@ func (s *Sessions[T]) Begin(w http.ResponseWriter, r *http.Request, of T) {
 	http.SetCookie(w, s.cookie(r, token, 0))
 }
 
-// Find gives what is known of the browser's user.
+// Find returns the state of the request's session.
 func (s *Sessions[T]) Find(r *http.Request) (of T, in bool) {
 	sent, err := r.Cookie(s.Cookie)
 	if err != nil {
@@ -71,7 +72,7 @@ func (s *Sessions[T]) Find(r *http.Request) (of T, in bool) {
 	return one.of, true
 }
 
-// End logs the browser out.
+// End ends the request's session.
 func (s *Sessions[T]) End(w http.ResponseWriter, r *http.Request) {
 	sent, err := r.Cookie(s.Cookie)
 	if err != nil {
@@ -83,7 +84,7 @@ func (s *Sessions[T]) End(w http.ResponseWriter, r *http.Request) {
 	http.SetCookie(w, s.cookie(r, "", -1))
 }
 
-// cookie is one that neither scripts nor other sites get at. Behind a proxy that speaks TLS it is for TLS only.
+// cookie returns a cookie that scripts and other sites cannot use. Behind a TLS proxy it is marked Secure.
 func (s *Sessions[T]) cookie(r *http.Request, value string, age int) *http.Cookie {
 	return &http.Cookie{Name: s.Cookie, Value: value, Path: s.Path, MaxAge: age, HttpOnly: true, SameSite: http.SameSiteStrictMode,
 		Secure: r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https"}

@@ -1,4 +1,4 @@
-// What the overview shows: the pictures, and the facts beside them. Names are those of the metrics.
+// The charts and facts of the overview page. They refer to metrics by name.
 
 package console
 
@@ -9,10 +9,10 @@ import (
 	"github.com/cachesrv/cachesrv/engine/console/page"
 )
 
-// interval is two readings, one after the other.
+// interval is two consecutive readings.
 type interval struct{ from, to reading }
 
-// rate is how much a counter has grown in a second. One that was set back begins anew.
+// rate returns a counter's increase per second. After a reset it counts from zero.
 func (i interval) rate(name string, labels ...string) float64 {
 	return i.grown(name, labels...) / i.to.at.Sub(i.from.at).Seconds()
 }
@@ -25,8 +25,8 @@ func (i interval) grown(name string, labels ...string) float64 {
 	return now - before
 }
 
-// most is the bound that a part of a histogram's values have kept to, of all its samples together.
-func (i interval) most(name string, part float64) float64 {
+// quantile returns the bucket bound of a histogram's quantile, over all its series.
+func (i interval) quantile(name string, part float64) float64 {
 	var counts []float64
 	var bounds []float64
 	add := func(r reading, times float64) {
@@ -46,7 +46,7 @@ func (i interval) most(name string, part float64) float64 {
 	for _, n := range counts {
 		all += n
 	}
-	if all <= 0 { // nothing, or the statistics were reset
+	if all <= 0 { // no samples, or the metrics were reset
 		return math.NaN()
 	}
 	for j, left := 0, part*all; j < len(bounds); j++ {
@@ -57,14 +57,14 @@ func (i interval) most(name string, part float64) float64 {
 	return math.NaN()
 }
 
-// share is a part of a whole, NaN when there was nothing.
+// share returns part as a fraction of the total, NaN if that is zero.
 func share(part, rest float64) float64 { return part / (part + rest) }
 
-// picture is one chart.
-type picture struct {
+// chart defines one chart.
+type chart struct {
 	title   string
 	unit    page.Unit
-	full    float64 // the least that its upper edge stands for
+	full    float64 // the minimum of its upper edge
 	figures []figure
 }
 
@@ -89,7 +89,7 @@ func rate(name string, labels ...string) func(interval) float64 {
 	return func(i interval) float64 { return i.rate(name, labels...) }
 }
 
-// limit is a level that 0 leaves open.
+// limit reads a gauge for which 0 means unlimited.
 func limit(name string) func(interval) float64 {
 	return func(i interval) float64 {
 		if n := i.to.sum(name); n > 0 {
@@ -99,7 +99,7 @@ func limit(name string) func(interval) float64 {
 	}
 }
 
-var pictures = map[string][]picture{
+var charts = map[string][]chart{
 	"redis": {
 		{"Memory", inBytes, 0, []figure{{"used", level("memory_used_bytes")}, {"limit", limit("memory_max_bytes")}}},
 		{"Hit rate", inShares, 1, []figure{{"", func(i interval) float64 {
@@ -108,7 +108,7 @@ var pictures = map[string][]picture{
 		{"Commands", aSecond, 10, []figure{{"", rate("commands_processed_total")}}},
 		{"Latency", inMicros, 10, []figure{{"mean", func(i interval) float64 {
 			return 1e6 * i.grown("commands_duration_seconds_total") / i.grown("commands_total")
-		}}, {"p99", func(i interval) float64 { return i.most("commands_latencies_usec", 0.99) }}}},
+		}}, {"p99", func(i interval) float64 { return i.quantile("commands_latencies_usec", 0.99) }}}},
 		{"Evictions and expirations", aSecond, 1, []figure{{"evicted", rate("evicted_keys_total")}, {"expired", rate("expired_keys_total")}}},
 		{"Clients", inCounts, 5, []figure{{"connected", level("connected_clients")}, {"blocked", level("blocked_clients")}}},
 		{"Network", page.Unit{Write: func(n float64) string { return page.Bytes(n) + "/s" }, Step: 1024}, 1024, []figure{{"out", rate("net_output_bytes_total")}, {"in", rate("net_input_bytes_total")}}},
@@ -129,13 +129,13 @@ var pictures = map[string][]picture{
 	},
 }
 
-// fact is a line of the overview; one that says "" is left out.
+// fact is a line of the overview. It is omitted if its value is "".
 type fact struct {
 	name string
 	read func(reading) string
 }
 
-// seconds writes a figure of seconds as a span of time.
+// seconds formats a metric in seconds as a duration.
 func seconds(name string) func(reading) string {
 	return func(r reading) string { return page.Span(time.Duration(r.sum(name)) * time.Second) }
 }
@@ -151,7 +151,7 @@ func orNone(write func(float64) string, n float64) string {
 	return write(n)
 }
 
-// outcome says "failed" of a figure that is 1 unless something has.
+// outcome returns "failed" for a status metric that is 1 on success.
 func outcome(r reading, name, good string) string {
 	if r.sum(name) == 0 {
 		return "failed: see the log"

@@ -1,4 +1,4 @@
-// What the pages want of a server, whatever protocol it speaks.
+// The protocol-independent interface between the pages and a server.
 
 package console
 
@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// speaker is a connection to the server. An error of the server comes as its text.
-type speaker interface {
-	login(by account) error // errLogin: the server does not let him in
+// backend is a connection to the server. An error reply is returned as an error with its text.
+type backend interface {
+	login(by account) error // errLogin if the credentials are refused
 	close()
 
 	find(q search) (found, error)
@@ -28,19 +28,19 @@ type speaker interface {
 	settings() ([][2]string, error) // names and values
 	set(name, value string) error
 
-	run(text string) string // commands as they are typed, and the replies as people read them
+	run(text string) string // runs a command line and formats the replies
 }
 
 var errMissing = errors.New("not supported by this server")
 
-// search asks for keys that begin with a prefix, from a place where an earlier search has stopped.
+// search selects keys by prefix, starting at the cursor of an earlier search.
 type search struct {
 	db     int
 	prefix string
 	from   string
 }
 
-// found is a part of the keys. next is where the rest begins, "" if there is none; looked is for how many keys were looked at.
+// found is a page of keys. next is the cursor of the next page, or ""; looked is the number of keys scanned.
 type found struct {
 	keys   []keyRow
 	next   string
@@ -51,7 +51,7 @@ type keyRow struct {
 	Name, Type, Size, Expires string
 }
 
-// item is one key with the first of its contents.
+// item is one key with the start of its value.
 type item struct {
 	keyRow
 	Facts  [][2]string
@@ -60,26 +60,26 @@ type item struct {
 	Exists bool
 }
 
-// table is what a page shows in rows. Columns whose names begin with # hold numbers, those with @ anything that users wrote.
+// table is tabular data for a page. Column names that start with # mark numbers, and those with @ user data.
 type table struct {
 	Columns []string
 	Rows    []row
 }
 
 type row struct {
-	ID    string // what an action on it needs, "" if there is none
+	ID    string // identifies the row in an action; "" if it has none
 	Cells []string
 }
 
 func (t *table) add(cells ...string) { t.Rows = append(t.Rows, row{Cells: cells}) }
 
-// Acts tells whether something can be done with the rows.
+// Acts reports whether the rows have an action.
 func (t table) Acts() bool { return len(t.Rows) > 0 && t.Rows[0].ID != "" }
 
-// column is how one is headed and set.
+// column is a column's heading and CSS class.
 type column struct{ Name, Class string }
 
-// Heads gives the columns.
+// Heads returns the columns.
 func (t table) Heads() (list []column) {
 	for _, name := range t.Columns {
 		list = append(list, headOf(name))
@@ -87,7 +87,7 @@ func (t table) Heads() (list []column) {
 	return list
 }
 
-// Class says how the cell in a column is set.
+// Class returns the CSS class of a column's cells.
 func (t table) Class(i int) string { return headOf(t.Columns[i]).Class }
 
 func headOf(name string) column {
