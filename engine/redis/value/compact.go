@@ -7,7 +7,7 @@ import (
 	"github.com/cachesrv/cachesrv/core/pack"
 )
 
-// compactScores is the most members that a sorted set has in the compact form. Reverse ranges take quadratic time there.
+// compactScores is the most members that a sorted set has in the compact form. Stepping back takes linear time there.
 const compactScores = 16
 
 // Compactable reports whether a packed value in the standard form should be stored in the compact form. Handles accept

@@ -19,6 +19,10 @@ type Scores struct {
 	name  int // positions of the last member and its score
 	score int
 
+	// A compact listpack has no back lengths, so a reverse walk notes where the members before its first one are.
+	earlier [compactScores]int32
+	left    int
+
 	c  sorted.Cursor // a big set's, and the last member
 	m  sorted.Member
 	at float64
@@ -32,6 +36,12 @@ func (z *SortedSet) From(rank int, reverse bool) Scores {
 	} else if z.Ok() && rank >= 0 {
 		w.lp = z.packed()
 		w.p = w.lp.Seek(2 * rank)
+		if reverse && w.lp.Compact() {
+			for p := w.lp.First(); p < w.p; p = w.lp.Skip(p, 2) {
+				w.earlier[w.left] = int32(p)
+				w.left++
+			}
+		}
 	}
 	return w
 }
@@ -56,6 +66,9 @@ func (w *Scores) Step() bool {
 	w.name, w.score = p, w.lp.Next(p)
 	if !w.reverse {
 		w.p = w.lp.Next(w.score)
+	} else if w.left > 0 {
+		w.left--
+		w.p = int(w.earlier[w.left])
 	} else if w.p = w.lp.Prev(p); w.p != pack.NotFound {
 		w.p = w.lp.Prev(w.p)
 	}
