@@ -212,14 +212,14 @@ func (lp Listpack) Find(p int, text []byte, skip int) int {
 	if len(text) > 0 {
 		last = text[len(text)-1]
 	}
-	bias := encStr6 - 2 + lp.omitted()
+	omitted := lp.omitted()
 	for end := lp.End(); p < end; {
 		switch c := lp[p]; {
 		case c < encInt13 && c >= encStr6:
 			if c == short && lp[p+len(text)] == last && string(lp[p+1:p+1+len(text)]) == string(text) {
 				return p
 			}
-			p += int(c) - bias // as steps has it, without the load
+			p += int(c) - (encStr6 - 2) - omitted // as steps has it, without the load
 		case c >= encStr12 && c <= encStr32:
 			if string(lp.Get(p).Text) == string(text) {
 				return p
@@ -232,7 +232,11 @@ func (lp Listpack) Find(p int, text []byte, skip int) int {
 			p = lp.Next(p)
 		}
 		for n := skip; n > 0 && p < end; n-- {
-			p = lp.Next(p)
+			if c := lp[p]; c < encInt13 && c >= encStr6 {
+				p += int(c) - (encStr6 - 2) - omitted
+			} else {
+				p = lp.Next(p)
+			}
 		}
 	}
 	return NotFound
