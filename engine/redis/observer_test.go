@@ -240,3 +240,22 @@ func TestObserversSeeServedBlockedClients(t *testing.T) {
 		t.Errorf("%d keys", keys)
 	}
 }
+
+func TestObserversSeeSlotMigration(t *testing.T) {
+	p := newPair(t)
+	c := p.sides[0].client()
+	c.want("+OK\r\n", "SET", "{a}string", "x")
+	c.want(":2\r\n", "HSET", "{b}hash", "f", "v", "g", "w")
+	c.want("+OK\r\n", "SET", "{v}stays", "x")
+	source, target := p.sides[0].attachShadow(), p.sides[1].attachShadow()
+	if handed, why := p.outcome(t, p.move(0)); !handed {
+		t.Fatal("the migration failed: ", why)
+	}
+	eventually(t, "the source deletes the migrated keys", func() bool { return source.Count(core.CauseMigration) == 2 })
+	if left, moved := source.Compare("on the source"), target.Compare("on the target"); left != 1 || moved != 2 {
+		t.Errorf("%d keys on the source, %d on the target", left, moved)
+	}
+	if target.Count(core.CauseMigration) < 2 || target.Count(core.CauseWrite) != 0 {
+		t.Errorf("%d migrated, %d written", target.Count(core.CauseMigration), target.Count(core.CauseWrite))
+	}
+}

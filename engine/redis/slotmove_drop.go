@@ -191,7 +191,7 @@ func (m *slotMoves) arrived(j *slotJob) {
 // remove removes the keys of doomed slots one by one: a replica, or a server that reads the append-only file, may be one that knows no command for a whole slot.
 func (m *slotMoves) remove() {
 	to := m.e.NewApplier(0)
-	to.c.Unheard = true
+	to.c.Unheard, to.c.Tx.Cause = true, core.CauseMigration
 	row, _ := m.e.table.recorded([][]byte{wordUNLINK, nil})
 	unlink := *row
 	unlink.Run = func(c *command.Context) error {

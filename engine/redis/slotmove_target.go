@@ -79,7 +79,7 @@ func (f *slotFetch) fetch() error {
 	}
 	f.j.enter(moveReceives, "")
 	f.to, f.room, f.in.buf = e.NewApplier(0), e.store.NewTx(), make([]byte, 0, readAtOnce)
-	f.to.Seen, f.to.c.Unheard = f.seen, true
+	f.to.Seen, f.to.c.Unheard, f.to.c.Tx.Cause = f.seen, true, core.CauseMigration
 	for {
 		n, err := f.conn.Read(f.in.room())
 		if n > 0 {
