@@ -44,7 +44,7 @@ func (w *warmth) carried() {
 	}
 }
 
-// When an item was used last stays known when the policy changes, and over a restart, also one into another policy.
+// An item's idle time survives a change of policy and a restart, even one with another policy.
 func TestAgesOutliveThePolicy(t *testing.T) {
 	put := func(w *warmth, names string) {
 		for i := range 300 {

@@ -1,4 +1,4 @@
-// Tests of slots that are aside.
+// Tests of hidden slots.
 
 package core
 
@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestAside: keys that are aside are not seen by those who look over everything, do not expire and are not evicted; by name and by slot they are there.
-func TestAside(t *testing.T) {
+// Keys in hidden slots are skipped by scans, expiry and eviction, but can be found by name and by slot.
+func TestHiddenSlots(t *testing.T) {
 	s, tx, now := clocked(t, Options{Slots: true, Policy: "allkeys-lru", Samples: 5, NoActiveSweep: true})
 	for i := range 500 {
 		put(t, tx, fmt.Sprint("{moving}", i), "value", now.Load()+10)
@@ -60,8 +60,8 @@ func TestAside(t *testing.T) {
 	}
 }
 
-// TestPolicyOfAside: a new policy understands what the one before knew of keys that are aside, too.
-func TestPolicyOfAside(t *testing.T) {
+// A change of policy also converts the access metadata of keys in hidden slots.
+func TestPolicyChangeReachesHiddenSlots(t *testing.T) {
 	s, tx, _ := clocked(t, Options{Slots: true, Databases: 2, Policy: "allkeys-lru"})
 	putIn(t, tx, 0, "{here}", "value")
 	putIn(t, tx, 1, "{moving}", "value")

@@ -1,4 +1,4 @@
-// Tests of Pace, which wait for states: how long a rest takes is nobody's business.
+// Tests of Pace. They wait for states and make no assumption about the length of a pause.
 
 package core
 
@@ -10,9 +10,9 @@ import (
 	"github.com/cachesrv/cachesrv/core/arena"
 )
 
-// TestPaceEndsWithTheStore: nobody who rests holds up a store that closes.
+// A pausing worker does not delay Close.
 func TestPaceEndsWithTheStore(t *testing.T) {
-	var now atomic.Int64 // it stands still, so that clients always have just come
+	var now atomic.Int64 // frozen, so that clients always appear active
 	now.Store(1_000_000)
 	s := openStore(t, Options{Now: now.Load})
 	tx := s.NewTx()
@@ -38,7 +38,7 @@ func TestPaceEndsWithTheStore(t *testing.T) {
 	<-ended
 }
 
-// TestPaceWithoutClients: a worker that nobody is in the way of is never asked whether it has time for a rest.
+// Without clients, a worker never considers pausing.
 func TestPaceWithoutClients(t *testing.T) {
 	var now atomic.Int64
 	now.Store(1_000_000)
@@ -65,7 +65,7 @@ func TestPaceWithoutClients(t *testing.T) {
 	}
 }
 
-// TestCompactionIsUrgent when somebody waits for it, and when clients need the memory.
+// Compaction does not pause while a caller waits for it, or while clients need the memory.
 func TestCompactionIsUrgent(t *testing.T) {
 	s := openStore(t, Options{})
 	p := s.compactionPace()

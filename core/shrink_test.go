@@ -1,4 +1,4 @@
-// Tests of eviction that no write asks for.
+// Tests of background eviction.
 
 package core
 

@@ -1,4 +1,4 @@
-// Tests of cluster mode: slots against a model, alone and beside everything else.
+// Tests of cluster mode: slots against a model, also under concurrent writes.
 
 package core
 
@@ -15,7 +15,7 @@ import (
 	"github.com/cachesrv/cachesrv/core/racing"
 )
 
-// plainCRC is CRC-16/XMODEM as its definition has it, bit by bit.
+// plainCRC computes CRC-16/XMODEM bit by bit, from its definition.
 func plainCRC(p []byte) (crc uint16) {
 	for _, b := range p {
 		crc ^= uint16(b) << 8
@@ -58,7 +58,7 @@ func TestSlot(t *testing.T) {
 	}
 }
 
-// bySlot fills a store and gives the names by slot: one slot in a thousand has many keys.
+// bySlot fills a store and returns the names by slot. One slot in a thousand has many keys.
 func bySlot(t *testing.T, tx *Tx, n int, expireAt int64) map[int][]string {
 	names := map[int][]string{}
 	for i := range n {
@@ -82,7 +82,7 @@ func scanSlot(tx *Tx, slot, count int) map[string]int {
 	}
 }
 
-func TestSlotsTellWhatTheyHold(t *testing.T) {
+func TestSlotCountsAndContents(t *testing.T) {
 	s, tx, _ := clocked(t, Options{Slots: true})
 	names := bySlot(t, tx, 20_000, 0)
 	all := 0
@@ -107,8 +107,8 @@ func TestSlotsTellWhatTheyHold(t *testing.T) {
 	}
 }
 
-// While a slot grows and shrinks, its cursor misses nothing that stays.
-func TestScanSlotBesideWriters(t *testing.T) {
+// A scan of a slot that grows and shrinks returns every key that exists throughout.
+func TestScanSlotUnderConcurrentWrites(t *testing.T) {
 	_, tx, _ := clocked(t, Options{Slots: true})
 	for i := range 2_000 {
 		put(t, tx, fmt.Sprint("{t}stays", i), "v", 0)
@@ -187,7 +187,7 @@ func rest(s *Store) {
 	s.running.Add(2)
 }
 
-// The walk over some slots shows them as they were when it began, whatever is written, expires or is dropped meanwhile; it knows nothing of others.
+// A snapshot of some slots shows them as of its start, despite writes, expiry and drops, and includes no other slot.
 func TestSnapshotSlots(t *testing.T) {
 	s, tx, _ := clocked(t, Options{Slots: true})
 	names := bySlot(t, tx, 10_000, 0)
@@ -238,7 +238,7 @@ func TestSnapshotSlots(t *testing.T) {
 	audit(t, s)
 }
 
-// Keys that come and go leave entries in the wheel that all slots of a shard share; there are never many more than keys.
+// Deleted keys leave entries in a shard's shared wheel, but these never greatly outnumber the keys.
 func TestRenewalOfSharedTimers(t *testing.T) {
 	racing.Alone(t)
 	s, tx, now := clocked(t, Options{Slots: true})
@@ -292,7 +292,7 @@ func TestWarmRestartBySlot(t *testing.T) {
 	}
 }
 
-// A slot that holds most of the keys gives most of the victims, so what was used last stays, wherever it is.
+// Victims are sampled in proportion to slot size, so recently used keys survive in slots of any size.
 func TestEvictionFromSlotsOfAnySize(t *testing.T) {
 	racing.Alone(t)
 	s, tx, now := clocked(t, Options{Slots: true, MaxMemory: 16 << 20, Policy: "allkeys-lru"})
@@ -368,7 +368,7 @@ func TestSlotsWantRoom(t *testing.T) {
 	}
 }
 
-// What was filled beside takes the place of what was there, and expires where it is now.
+// Staged keys replace the old data, and expire in their new database.
 func TestTakeOverBySlot(t *testing.T) {
 	s, tx, now := clocked(t, Options{Slots: true})
 	due := now.Load() + 100_000
@@ -398,7 +398,7 @@ func TestTakeOverBySlot(t *testing.T) {
 	}
 }
 
-// Slots of several databases are counted, walked, copied, dropped and expire as those of one.
+// Counting, scanning, snapshots, drops and expiry work by slot with several databases too.
 func TestSlotsOfDatabases(t *testing.T) {
 	s, tx, now := clocked(t, Options{Slots: true, Databases: 5, Shards: 128})
 	due := now.Load() + 100_000
@@ -458,7 +458,7 @@ func TestSlotsOfDatabases(t *testing.T) {
 	}
 }
 
-// Victims come from all databases, as many from each as it has keys.
+// Victims come from all databases, in proportion to their keys.
 func TestEvictionFromDatabasesBySlot(t *testing.T) {
 	s, tx, _ := clocked(t, Options{Slots: true, Databases: 3, MaxMemory: 16 << 20, Policy: "allkeys-random"})
 	for i := range 60_000 {

@@ -1,6 +1,6 @@
 //go:build linux
 
-// What a read and a write of the store cost, in time of the processor.
+// The CPU time of a read and a write.
 
 package core
 
@@ -13,7 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// BenchmarkStore reads and writes keys of 16 bytes with values of 32 by chance, as a session does it; cpu-ns/op counts though others use the machine.
+// BenchmarkStore reads and writes random 16-byte keys with 32-byte values, as a session does. cpu-ns/op stays
+// meaningful on a busy machine.
 func BenchmarkStore(b *testing.B) {
 	for _, m := range []struct {
 		name string
@@ -68,7 +69,7 @@ func BenchmarkStore(b *testing.B) {
 	}
 }
 
-// threadTime is the nanoseconds of processor time that the thread has had.
+// threadTime returns the thread's CPU time in nanoseconds.
 func threadTime() int64 {
 	var t unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t); err != nil {

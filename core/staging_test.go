@@ -1,4 +1,4 @@
-// Databases beside others: seen by nobody until they take over.
+// Staging databases are invisible until TakeOver.
 
 package core
 
@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// putIn is put into any database, also one beside.
+// putIn stores a value in any database, including a staging one.
 func putIn(t *testing.T, tx *Tx, db int, name, value string) {
 	t.Helper()
 	k := tx.s.Key([]byte(name))
@@ -34,7 +34,7 @@ func TestTakeOver(t *testing.T) {
 	s := openStore(t, Options{Shards: 4, Databases: 3})
 	tx := s.NewTx()
 	tx.Enter()
-	tx.Exclusive(func() { tx.Swap(0, 2) }) // positions are no numbers
+	tx.Exclusive(func() { tx.Swap(0, 2) }) // makes positions differ from database numbers
 	for i := range n {
 		putIn(t, tx, 1, fmt.Sprint("k", i), "old")
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestUsesAreWeighed: what is drawn stands for all uses, however dense they are, and little is kept.
+// The weights of the samples add up to all uses at any request rate, and few samples are kept.
 func TestUsesAreWeighed(t *testing.T) {
 	s := tapped(t)
 	tx := s.NewTx()
@@ -44,7 +44,7 @@ func TestUsesAreWeighed(t *testing.T) {
 	}
 }
 
-// TestFollow: all that happens to one key in a few is told, from several workers at once.
+// Every access to a followed key is reported, also from concurrent workers.
 func TestFollow(t *testing.T) {
 	s := tapped(t)
 	s.Follow(2)
@@ -71,7 +71,7 @@ func TestFollow(t *testing.T) {
 					t.Error(err)
 				}
 				tx.Looked(k, tx.Read(0, k))
-				tx.Looked(k, tx.Read(0, k)) // not told again
+				tx.Looked(k, tx.Read(0, k)) // a repeated hit is not reported
 				tx.Delete(0, k)
 				tx.Unlock()
 			}
@@ -96,7 +96,7 @@ func TestFollow(t *testing.T) {
 	s.Drain(func([]Use, []Access) { t.Error("still followed") })
 }
 
-// BenchmarkTap is what a GET pays for it.
+// BenchmarkTap measures the cost of sampling for a GET.
 func BenchmarkTap(b *testing.B) {
 	s := tapped(b)
 	s.Follow(8)

@@ -129,8 +129,8 @@ func TestWeb(t *testing.T) {
 	}
 }
 
-// TestSilentFile: a file may never answer, as a pipe that nobody reads or one on a dead network disk. The server ends all the same.
-func TestSilentFile(t *testing.T) {
+// A write may block forever, as on a pipe without a reader or a dead network disk. Close still returns.
+func TestBlockedFileDoesNotBlockClose(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "pipe")
 	if err := syscall.Mkfifo(path, 0o600); err != nil {
 		t.Skip("no pipe can be had: ", err)
@@ -155,8 +155,8 @@ func TestSilentFile(t *testing.T) {
 	_ = r.Close()
 }
 
-// TestNobodyWaits: while a place does not answer, lines wait up to a limit; then they are lost and counted, and the end does not wait for long.
-func TestNobodyWaits(t *testing.T) {
+// While a sink blocks, lines are queued up to a limit, then dropped and counted, and Close returns promptly.
+func TestBlockedSinkDropsLinesWithoutBlockingWriters(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0") // accepts, and says nothing
 	if err != nil {
 		t.Fatal(err)
