@@ -17,6 +17,11 @@ import (
 // RedisConf is a redis.conf read with all its includes.
 type RedisConf struct {
 	Assignments []Assignment
+
+	// Lines is the number of lines in the main file.
+	//
+	// Deprecated: Each assignment has its line number in Where.
+	Lines int
 }
 
 // What a configuration file may be at most, so that a wrong path does not fill the memory.
@@ -111,7 +116,12 @@ func fromStart(path string) string {
 // parseRedisConf reads one file; open holds the files that are being read, outermost first.
 func parseRedisConf(name, text string, open []string) (*RedisConf, error) {
 	conf := &RedisConf{}
-	for i, line := range strings.Split(text, "\n") {
+	lines := strings.Split(text, "\n")
+	conf.Lines = len(lines)
+	if text == "" || strings.HasSuffix(text, "\n") {
+		conf.Lines--
+	}
+	for i, line := range lines {
 		words, err := lineWords(line)
 		where := Where{Layer: FromFile, File: name, Line: i + 1, Text: maskLine(line)}
 		if err != nil {

@@ -31,6 +31,7 @@ type Disk struct {
 	steps  int
 	limit  int // steps after which the power goes; -1 never
 	onStep func(Moment)
+	clock  func() time.Time // nil unless SetClock was called
 }
 
 // New gives an empty disk with a root directory.
@@ -40,8 +41,13 @@ func on(root *node) *Disk {
 	return &Disk{root: root, locks: map[string]int{}, limit: -1}
 }
 
-// now is when files are changed: always the same time.
-func (d *Disk) now() time.Time { return time.Unix(0, 0) }
+// now is when files are changed: always the same time, unless a clock is set.
+func (d *Disk) now() time.Time {
+	if d.clock != nil {
+		return d.clock()
+	}
+	return time.Unix(0, 0)
+}
 
 // Steps is how many operations have changed something.
 func (d *Disk) Steps() int {
