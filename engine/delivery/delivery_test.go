@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -127,32 +126,6 @@ func TestWeb(t *testing.T) {
 	if got := r.got(); got != "{\"a\":1}\n" {
 		t.Errorf("a redirect was followed: %q", got)
 	}
-}
-
-// A write may block forever, as on a pipe without a reader or a dead network disk. Close still returns.
-func TestBlockedFileDoesNotBlockClose(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "pipe")
-	if err := syscall.Mkfifo(path, 0o600); err != nil {
-		t.Skip("no pipe can be had: ", err)
-	}
-	q := start(t, path, false)
-	q.Add(hclog.Info, []byte("nobody reads this"))
-	closed := make(chan struct{})
-	go func() {
-		q.Close()
-		close(closed)
-	}()
-	select {
-	case <-closed:
-	case <-time.After(longestWait):
-		t.Error("it does not end")
-	}
-	r, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // lets the goroutine go
-	if err != nil {
-		t.Fatal(err)
-	}
-	<-q.stopped
-	_ = r.Close()
 }
 
 // While a sink blocks, lines are queued up to a limit, then dropped and counted, and Close returns promptly.

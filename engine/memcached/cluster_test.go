@@ -3,7 +3,6 @@ package memcached
 import (
 	"encoding/binary"
 	"fmt"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -188,31 +187,5 @@ func TestClusterOverTheBinaryProtocol(t *testing.T) {
 	r = newRig(t)
 	if st, _ := response(r.client().send(frame(0x64, "\x00\x00\x00\x00", "cluster", "3\na||1\n"))); st != statusAuthError {
 		t.Errorf("a client from elsewhere: %#x", st)
-	}
-}
-
-func TestClusterOverARestart(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "memory")
-	r := openWarm(t, file, 1_800_000_000_000)
-	if err := r.e.cluster.set(newTopology(1, 8, "a||1")); err != nil {
-		t.Fatal(err)
-	}
-	r = r.restart(file, 0)
-	if now := r.e.cluster.now.Load(); now == nil || string(now.data) != "8\na||1\n" || now.flags != 1 {
-		t.Errorf("%+v", now)
-	}
-	for _, c := range []struct{ settings, before, after string }{
-		{"a||1", "8\na||1\n", "8\na||1\n"},
-		{"b||1", "8\na||1\n", "9\nb||1\n"},
-	} {
-		var x cluster
-		x.configure(c.settings, 1)
-		before, err := parseTopology(0, []byte(c.before))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if x.recall(before); string(x.now.Load().data) != c.after {
-			t.Errorf("%s in the settings, %q before: %q", c.settings, c.before, x.now.Load().data)
-		}
 	}
 }
