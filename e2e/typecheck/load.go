@@ -40,14 +40,20 @@ func (t target) command(dir string, args ...string) *exec.Cmd {
 type pkg struct {
 	ImportPath, Name, Dir string
 	ForTest               string // for a package that is recompiled for a test, the package under test
-	DepOnly               bool
 	GoFiles, SFiles       []string
 	ImportMap             map[string]string
-	Module                *struct{ Path, GoVersion string }
+	Module                *module
 	Error                 *struct{ Err string }
 
 	types *types.Package
 }
+
+type module struct {
+	Main      bool
+	GoVersion string
+}
+
+func (p *pkg) inModule() bool { return p.Module != nil && p.Module.Main }
 
 // path is the import path without the suffix of a test variant.
 func (p *pkg) path() string {
@@ -63,7 +69,7 @@ type loader struct {
 
 func newLoader() *loader { return &loader{token.NewFileSet(), map[string]*ast.File{}} }
 
-// load returns the packages that match the target's patterns, and the errors in them and their dependencies.
+// load returns the module's packages that the target's patterns match or depend on, and the errors in all packages.
 func (l *loader) load(root string, t target) (matched []*pkg, problems []string, err error) {
 	all, err := list(root, t)
 	if err != nil {
@@ -84,14 +90,14 @@ func (l *loader) load(root string, t target) (matched []*pkg, problems []string,
 			continue
 		}
 		// Bodies are skipped in dependencies, and in the variants that are recompiled for another package's test.
-		own := !p.DepOnly && (p.ForTest == "" || p.ForTest == strings.TrimSuffix(p.path(), "_test"))
+		own := p.inModule() && (p.ForTest == "" || p.ForTest == strings.TrimSuffix(p.path(), "_test"))
 		config := types.Config{
 			IgnoreFuncBodies: !own || t.declarations,
 			Sizes:            types.SizesFor("gc", t.goarch),
 			Importer:         importer{p, done},
 			Error:            report,
 		}
-		if p.Module != nil && !p.DepOnly {
+		if p.inModule() {
 			config.GoVersion = "go" + p.Module.GoVersion
 		}
 		p.types, _ = config.Check(p.path(), l.positions, l.parse(p, report), nil) // report has received every error
@@ -123,7 +129,7 @@ func (l *loader) parse(p *pkg, report func(error)) (files []*ast.File) {
 func list(root string, t target) (all []*pkg, err error) {
 	args := []string{
 		"list", "-e", "-deps", "-pgo=off", "-tags=" + t.tags, fmt.Sprint("-test=", t.tests),
-		"-json=ImportPath,Name,Dir,ForTest,DepOnly,GoFiles,SFiles,ImportMap,Module,Error",
+		"-json=ImportPath,Name,Dir,ForTest,GoFiles,SFiles,ImportMap,Module,Error",
 	}
 	cmd := t.command(root, append(args, t.patterns...)...)
 	cmd.Stderr = os.Stderr

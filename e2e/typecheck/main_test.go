@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func module(t *testing.T, files map[string]string) string {
+func writeModule(t *testing.T, files map[string]string) string {
 	t.Helper()
 	root := t.TempDir()
 	files["go.mod"] = "module example.com/m\n\ngo 1.26.0\n"
@@ -40,13 +40,13 @@ func expect(t *testing.T, problems []string, err error, want ...string) {
 }
 
 func TestIncompatibleChanges(t *testing.T) {
-	before := module(t, map[string]string{
+	before := writeModule(t, map[string]string{
 		"a/a.go":          "package a\nfunc Removed() {}\nfunc Changed(int) {}\ntype Renamed struct{}\ntype I interface{ M() }",
 		"a/internal/i.go": "package internal\nfunc Removed() {}",
 		"b/b.go":          "package b",
 		"cmd/main.go":     "package main\nfunc Removed() {}",
 	})
-	after := module(t, map[string]string{
+	after := writeModule(t, map[string]string{
 		"a/a.go": "package a\nfunc Added() {}\nfunc Changed(string) {}\ntype New struct{}\ntype Renamed = New\ntype I interface{ M(); N() }",
 	})
 	changes, err := incompatibleChanges(before, after)
@@ -54,7 +54,7 @@ func TestIncompatibleChanges(t *testing.T) {
 }
 
 func TestPlatformErrors(t *testing.T) {
-	root := module(t, map[string]string{
+	root := writeModule(t, map[string]string{
 		"a.go":         "package a\nfunc fast()",
 		"a_amd64.s":    "TEXT ·fast(SB),4,$0\n\tRET\n",
 		"a_windows.go": "package a\nfunc f() { undefinedOnWindows() }",
