@@ -10,13 +10,13 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
-	"os/exec"
-	"path/filepath"
 	"reflect"
 	"sort"
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/cachesrv/cachesrv/e2e/harness"
 )
 
 // server is a redis-server on a socket of its own and one connection to it.
@@ -28,37 +28,13 @@ type server struct {
 
 // startRedis runs the real server until the test ends. Its compression is as given.
 func startRedis(t *testing.T, compression string) *server {
-	path, err := exec.LookPath("redis-server")
-	if err != nil {
-		t.Skip("no redis-server on this machine: our bytes are not compared with its")
-	}
-	socket := filepath.Join(t.TempDir(), "s")
-	cmd := exec.Command(path, "--port", "0", "--unixsocket", socket, "--save", "", "--appendonly", "no",
-		"--sanitize-dump-payload", "yes", "--rdbcompression", compression, "--dir", filepath.Dir(socket), "--crash-log-enabled", "no")
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		cmd.Process.Kill()
-		cmd.Wait()
-	})
-	lines := bufio.NewScanner(out)
-	for lines.Scan() && !strings.Contains(lines.Text(), "ready to accept connections") {
-	}
-	conn, err := net.Dial("unix", socket)
+	original := harness.OracleRedis70(t, "--sanitize-dump-payload", "yes", "--rdbcompression", compression, "--crash-log-enabled", "no")
+	conn, err := net.Dial(original.Net, original.Addr)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
-	s := &server{t, conn, bufio.NewReader(conn)}
-	if !strings.Contains(s.do("INFO", "server").(string), "redis_version:7.0.") {
-		t.Skip("the redis-server here is not 7.0: its encodings differ")
-	}
-	return s
+	return &server{t, conn, bufio.NewReader(conn)}
 }
 
 // do sends a command and gives the reply: string, int64, []any, error or nil.

@@ -45,25 +45,22 @@ func shows(t *testing.T, words []string, meanwhile func(), name string, args ...
 	}
 	defer cmd.Wait()
 	defer cmd.Process.Kill()
-	for end := time.Now().Add(harness.Patience); ; time.Sleep(20 * time.Millisecond) {
+	var text, missing string
+	if !harness.Poll(harness.Patience, 20*time.Millisecond, func() bool {
 		if meanwhile != nil {
 			meanwhile()
 		}
-		missing := ""
-		text := out.String()
+		text, missing = out.String(), ""
 		for _, w := range words {
 			if !strings.Contains(text, w) {
 				missing = w
 			}
 		}
-		if missing == "" {
-			return text
-		}
-		if time.Now().After(end) {
-			t.Errorf("%s %v: no %q in\n%s", name, args, missing, text)
-			return text
-		}
+		return missing == ""
+	}) {
+		t.Errorf("%s %v: no %q in\n%s", name, args, missing, text)
 	}
+	return text
 }
 
 func TestRedisCLIWatching(t *testing.T) {

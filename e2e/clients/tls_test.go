@@ -155,10 +155,8 @@ func TestR31CertificatesAreReplaced(t *testing.T) {
 	ok(t, old.Set(ctx, "k", "v", 0).Err())
 	await := func(want string) {
 		t.Helper()
-		for end := time.Now().Add(harness.Patience); s.serverName(t) != want; time.Sleep(50 * time.Millisecond) {
-			if time.Now().After(end) {
-				t.Fatalf("%q was never shown", want)
-			}
+		if !harness.Poll(harness.Patience, 50*time.Millisecond, func() bool { return s.serverName(t) == want }) {
+			t.Fatalf("%q was never shown", want)
 		}
 	}
 	testca.Files(t, s.dir, "server", s.ca.Issue(testca.Leaf{Name: "second"}))
@@ -192,15 +190,14 @@ func TestTLSPortMoves(t *testing.T) {
 	equal(t, "on the new port", s.serverName(t), "first")
 	closed := func(port int) {
 		t.Helper()
-		for end := time.Now().Add(harness.Patience); ; time.Sleep(10 * time.Millisecond) {
+		if !harness.Poll(harness.Patience, 10*time.Millisecond, func() bool {
 			conn, err := tls.Dial("tcp", "127.0.0.1:"+strconv.Itoa(port), s.trusting())
-			if err != nil {
-				return
+			if err == nil {
+				_ = conn.Close()
 			}
-			conn.Close()
-			if time.Now().After(end) {
-				t.Fatal("the port is still open")
-			}
+			return err != nil
+		}) {
+			t.Fatal("the port is still open")
 		}
 	}
 	closed(first)

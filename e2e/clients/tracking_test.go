@@ -37,13 +37,8 @@ func rueidisCaching(t *testing.T, s *harness.Server, options []string) {
 	for i := range 50 {
 		key, value := fmt.Sprint("k", i%7), fmt.Sprint("v", i)
 		writer.Do("set", key, value)
-		for end := time.Now().Add(harness.Patience); ; { // until the invalidation is here
-			if v, _ := read(key); v == value {
-				break
-			}
-			if time.Now().After(end) {
-				t.Fatalf("%s stays what it was before %s was written", key, value)
-			}
+		if !harness.Poll(harness.Patience, 0, func() bool { v, _ := read(key); return v == value }) { // until the invalidation is here
+			t.Fatalf("%s stays what it was before %s was written", key, value)
 		}
 	}
 	hits := 0
@@ -59,13 +54,8 @@ func rueidisCaching(t *testing.T, s *harness.Server, options []string) {
 	}
 	before := told.Load()
 	writer.Do("flushall")
-	for end := time.Now().Add(harness.Patience); ; time.Sleep(time.Millisecond) { // an older invalidation may still be on its way: the copies decide
+	harness.Eventually(t, harness.Patience, "the flush invalidates the copy", func() (bool, string) { // an older invalidation may still be on its way: the copies decide
 		_, err := c.DoCache(ctx, c.B().Get().Key("k1").Cache(), time.Hour).ToString()
-		if rueidis.IsRedisNil(err) && told.Load() > before {
-			break
-		}
-		if time.Now().After(end) {
-			t.Fatalf("after flushing: %v, %d invalidations", err, told.Load()-before)
-		}
-	}
+		return rueidis.IsRedisNil(err) && told.Load() > before, fmt.Sprintf("%v, %d invalidations", err, told.Load()-before)
+	})
 }

@@ -23,9 +23,7 @@ func TestImport(t *testing.T) {
 	var old []string
 	var nodes []*harness.Server
 	for range 3 {
-		port := harness.FreeNodePort(t)
-		n := harness.Start(t, "redis", harness.Need(t, "redis-server"), port, "--port", fmt.Sprint(port), "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--save", "", "--repl-diskless-sync-delay", "0")
-		n.AwaitReady(t)
+		n := harness.Redis7.Start(t, harness.FreeNodePort(t), "--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0")
 		old, nodes = append(old, n.Addr), append(nodes, n)
 	}
 	(&six{t: t}).cli(append(append([]string{"--cluster", "create"}, old...), "--cluster-yes")...)

@@ -4,7 +4,6 @@ package cluster
 
 import (
 	"context"
-	"fmt"
 	"os/exec"
 	"strings"
 	"testing"
@@ -14,10 +13,8 @@ import (
 
 func TestImportFieldTTLsFromValkey(t *testing.T) {
 	s := newTrio(t)
-	port := harness.FreeNodePort(t)
-	old := harness.Start(t, "redis", harness.Need(t, "valkey-server"), port, "--port", fmt.Sprint(port), "--bind", "127.0.0.1", "--cluster-enabled", "yes",
-		"--cluster-announce-ip", "127.0.0.1", "--save", "", "--repl-diskless-sync-delay", "0")
-	old.AwaitReady(t)
+	old := harness.Valkey.Start(t, harness.FreeNodePort(t), "--cluster-enabled", "yes",
+		"--cluster-announce-ip", "127.0.0.1", "--repl-diskless-sync-delay", "0")
 	c := old.Dial(t)
 	c.Do("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
 	harness.Eventually(t, harness.Patience, "the old cluster serves", func() (bool, string) {

@@ -77,7 +77,7 @@ func TestRedirections(t *testing.T) {
 		})
 	}
 	theirs := newTwin(t, func(port int) *harness.Server {
-		return harness.Start(t, "redis", harness.Need(t, "redis-server"), port, "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--save", "", "--cluster-require-full-coverage", "no")
+		return harness.Redis7.Start(t, port, "--cluster-enabled", "yes", "--cluster-require-full-coverage", "no")
 	})
 	if got := slot("hia"); got != 16383 {
 		t.Fatal("hia is in slot", got)

@@ -82,8 +82,8 @@ func TestACLTranscript(t *testing.T) {
 		}
 		args := strings.Fields(line)
 		x, y := c.a.Do(args...), c.b.Do(args...)
-		for end := time.Now().Add(harness.Patience); strings.HasPrefix(line, "pubsub") && x.Raw != y.Raw && time.Now().Before(end); time.Sleep(time.Millisecond) {
-			x = c.a.Do(args...) // who has lost the right to a channel is about to be cut off
+		if strings.HasPrefix(line, "pubsub") && x.Raw != y.Raw { // a subscriber that lost its channel is about to be disconnected
+			harness.Poll(harness.Patience, time.Millisecond, func() bool { x = c.a.Do(args...); return x.Raw == y.Raw })
 		}
 		if strings.HasPrefix(line, "acl log") && x.Kind == '*' {
 			x, y = events(x), events(y)

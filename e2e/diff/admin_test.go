@@ -93,15 +93,13 @@ func TestPauseTranscript(t *testing.T) {
 			c.Do("ping")
 			admin.Do("CLIENT", "PAUSE", "100000", "WRITE")
 			c.Send(harness.Command(strings.Fields(line)...))
-			for end := time.Now().Add(harness.Patience); time.Now().Before(end); { // held or answered, one of the two comes
-				if info := admin.Do("INFO", "clients").Str; strings.Contains(info, "blocked_clients:1\r\n") {
-					held[i] = true
-					break
+			harness.Poll(harness.Patience, 0, func() bool { // held or answered, one of the two comes
+				if held[i] = strings.Contains(admin.Do("INFO", "clients").Str, "blocked_clients:1\r\n"); held[i] {
+					return true
 				}
-				if got, _ := c.Drain(5 * time.Millisecond); got != "" {
-					break
-				}
-			}
+				got, _ := c.Drain(5 * time.Millisecond)
+				return got != ""
+			})
 			admin.Do("CLIENT", "UNPAUSE")
 			if held[i] {
 				c.Reply()

@@ -160,13 +160,8 @@ func TestBlockingTranscripts(t *testing.T) {
 		b.close()
 	}
 	c := ours.Dial(t)
-	for end := time.Now().Add(harness.Patience); ; { // the server learns soon that the last ones have gone
+	harness.Eventually(t, harness.Patience, "no client is blocked", func() (bool, string) {
 		got := c.Do("INFO", "clients").Str
-		if strings.Contains(got, "\nblocked_clients:0\r\n") {
-			return
-		}
-		if time.Now().After(end) {
-			t.Fatalf("somebody is still blocked: %s", got)
-		}
-	}
+		return strings.Contains(got, "\nblocked_clients:0\r\n"), got
+	})
 }

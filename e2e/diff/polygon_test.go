@@ -5,7 +5,6 @@ package diff
 import (
 	"fmt"
 	"math/rand/v2"
-	"os/exec"
 	"strings"
 	"testing"
 
@@ -13,13 +12,7 @@ import (
 )
 
 func TestPolygonsAsValkeys(t *testing.T) {
-	bin, err := exec.LookPath("valkey-server")
-	if err != nil {
-		t.Skip("valkey-server is not installed")
-	}
-	port := harness.FreePort(t)
-	valkey := harness.Start(t, "redis", bin, port, "--bind", "127.0.0.1", "--save", "", "--port", fmt.Sprint(port))
-	valkey.AwaitReady(t)
+	valkey := harness.Valkey.Start(t, harness.FreePort(t))
 	ours, theirs := harness.Redis(t).Dial(t), valkey.Dial(t)
 	if theirs.Do("GEOSEARCH", "no", "BYPOLYGON", "3", "0", "0", "1", "0", "1", "1").IsError() {
 		t.Skip("this valkey-server knows no polygons")

@@ -4,7 +4,6 @@ package diff
 
 import (
 	"fmt"
-	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
@@ -108,14 +107,7 @@ func inChain(t *testing.T, kind string, primary *harness.Server) *harness.Server
 	case "redis":
 		return harness.OracleRedis(t, split(args)...)
 	case "valkey":
-		bin, err := exec.LookPath("valkey-server")
-		if err != nil {
-			t.Skip("valkey-server is not installed")
-		}
-		port := harness.FreePort(t)
-		s := harness.Start(t, "redis", bin, port, append(split(args), "--port", strconv.Itoa(port), "--save", "", "--bind", "127.0.0.1")...)
-		s.AwaitReady(t)
-		return s
+		return harness.Valkey.Start(t, harness.FreePort(t), split(args)...)
 	}
 	return harness.Redis(t, args...)
 }

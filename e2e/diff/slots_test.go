@@ -5,7 +5,6 @@ package diff
 import (
 	"fmt"
 	"math/rand/v2"
-	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
@@ -88,15 +87,11 @@ func randomTagged(r *rand.Rand) string {
 
 // beside gives connections to a server of ours and to valkey-server, each being a cluster's only node.
 func beside(t *testing.T, more ...string) (to [2]*harness.Conn) {
-	bin, err := exec.LookPath("valkey-server")
-	if err != nil {
-		t.Skip("valkey-server is not installed")
-	}
 	port, own := harness.FreeNodePort(t), harness.FreeNodePort(t)
 	settings := append([]string{"--cluster-enabled=yes", "--bind=127.0.0.1", "--save="}, more...)
 	nodes := []*harness.Server{
 		harness.Start(t, "redis", harness.Bin(t), own, append(settings, "--port="+strconv.Itoa(own))...),
-		harness.Start(t, "redis", bin, port, split(append(settings, "--port="+strconv.Itoa(port)))...),
+		harness.Valkey.Run(t, port, split(append(settings, "--port="+strconv.Itoa(port)))...),
 	}
 	for i, n := range nodes {
 		n.AwaitReady(t)

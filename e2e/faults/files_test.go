@@ -51,13 +51,8 @@ func TestF6FileLimit(t *testing.T) {
 	if out, err := exec.Command(limit, "--pid", strconv.Itoa(s.Pid()), "--fsize=unlimited:").CombinedOutput(); err != nil {
 		t.Fatalf("prlimit: %v %s", err, out)
 	}
-	for end := time.Now().Add(harness.Patience); ; time.Sleep(5 * time.Millisecond) {
-		if r := c.Do("RPUSH", "l", "last"); r.Kind == ':' {
-			break
-		}
-		if time.Now().After(end) {
-			t.Fatal("it does not go on")
-		}
+	if !harness.Poll(harness.Patience, 5*time.Millisecond, func() bool { return c.Do("RPUSH", "l", "last").Kind == ':' }) {
+		t.Fatal("it does not go on")
 	}
 	s.Signal(t, syscall.SIGKILL)
 	s.Wait(t, 10*time.Second)
@@ -79,9 +74,7 @@ func filled(t *testing.T, args ...string) string {
 		c.Do("RPUSH", "secret-list", fmt.Sprint("secret-entry-", i))
 		if i == 25 {
 			c.Do("BGREWRITEAOF")
-			for end := time.Now().Add(harness.Patience); !strings.Contains(c.Do("INFO", "persistence").Str, "aof_rewrite_in_progress:0") && time.Now().Before(end); {
-				time.Sleep(time.Millisecond)
-			}
+			s.AwaitInfo(t, "aof_rewrite_in_progress", "0")
 		}
 	}
 	c.Do("SAVE")
@@ -110,13 +103,11 @@ func refused(t *testing.T, dir string, args ...string) string {
 	t.Helper()
 	port := harness.FreePort(t)
 	s := harness.Start(t, "redis", harness.Bin(t), port, append([]string{"--engine=redis", fmt.Sprint("--port=", port), "--dir=" + dir}, args...)...)
-	for end := time.Now().Add(harness.Patience); ; time.Sleep(2 * time.Millisecond) {
-		if s.Ended() {
-			break
-		}
-		if strings.Contains(s.Output(), "Ready to accept connections") || time.Now().After(end) {
-			return ""
-		}
+	harness.Poll(harness.Patience, 2*time.Millisecond, func() bool {
+		return s.Ended() || strings.Contains(s.Output(), "Ready to accept connections")
+	})
+	if !s.Ended() {
+		return ""
 	}
 	return s.Output()
 }

@@ -99,16 +99,17 @@ func (c *checker) check(t *testing.T, conn *harness.Conn) {
 func answers(t *testing.T, s *harness.Server) *harness.Conn {
 	t.Helper()
 	conn := s.Dial(t)
-	for end := time.Now().Add(harness.Patience); ; time.Sleep(2 * time.Millisecond) {
+	var r harness.Reply
+	var err error
+	harness.Poll(harness.Patience, 2*time.Millisecond, func() bool {
 		conn.SendAny(harness.Command("GET", "n:0"))
-		r, err := conn.TryReply(harness.Patience)
-		if err == nil && r.Kind != '-' {
-			return conn
-		}
-		if err != nil || !strings.HasPrefix(r.Str, "LOADING") || time.Now().After(end) {
-			t.Fatalf("after a restart: %q\n%s", r.Raw, s.Output())
-		}
+		r, err = conn.TryReply(harness.Patience)
+		return err != nil || r.Kind != '-' || !strings.HasPrefix(r.Str, "LOADING")
+	})
+	if err != nil || r.Kind == '-' {
+		t.Fatalf("after a restart: %q\n%s", r.Raw, s.Output())
 	}
+	return conn
 }
 
 // lives runs the server again and again on one directory, and ends it with sig after a random number of acknowledgements.
@@ -172,10 +173,8 @@ func lives(t *testing.T, n int, sig syscall.Signal, args ...string) {
 // await waits until enough was acknowledged.
 func await(t *testing.T, acks *atomic.Int64, n int64) {
 	t.Helper()
-	for end := time.Now().Add(harness.Patience); acks.Load() < n; time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("%d of %d acknowledgements", acks.Load(), n)
-		}
+	if !harness.Poll(harness.Patience, time.Millisecond, func() bool { return acks.Load() >= n }) {
+		t.Fatalf("%d of %d acknowledgements", acks.Load(), n)
 	}
 }
 

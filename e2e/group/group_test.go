@@ -415,18 +415,20 @@ func TestRepliesWaitForTheReplica(t *testing.T) {
 	// served waits for the reply that shows the write. A primary whose lease lapses meanwhile refuses the request or closes
 	// the connection, and the read may come before the write: neither shows it.
 	served := func(args ...any) error {
-		for begin := time.Now(); time.Since(begin) < harness.Patience; time.Sleep(time.Millisecond) {
-			switch _, err := ask(g.members[was], args...); {
-			case err == nil:
-				if n := g.members[was].Info("group_heirs"); n != "0" {
-					return fmt.Errorf("%v was answered while %q replicas without the write could take over", args, n)
-				}
-				return nil
-			case !errors.Is(err, redis.Nil) && !errors.Is(err, io.EOF) && !strings.HasPrefix(err.Error(), "READONLY"):
-				return fmt.Errorf("%v: %w", args, err)
-			}
+		var err error
+		if !harness.Poll(harness.Patience, time.Millisecond, func() bool {
+			_, err = ask(g.members[was], args...)
+			return err == nil || !errors.Is(err, redis.Nil) && !errors.Is(err, io.EOF) && !strings.HasPrefix(err.Error(), "READONLY")
+		}) {
+			return fmt.Errorf("%v was never answered", args)
 		}
-		return fmt.Errorf("%v was never answered", args)
+		if err != nil {
+			return fmt.Errorf("%v: %w", args, err)
+		}
+		if n := g.members[was].Info("group_heirs"); n != "0" {
+			return fmt.Errorf("%v was answered while %q replicas without the write could take over", args, n)
+		}
+		return nil
 	}
 	results := make(chan error, 2)
 	for _, args := range [][]any{{"SET", "k", "new"}, {"GET", "k"}} {

@@ -5,7 +5,7 @@
 // The nouns: a Server is one running process of either kind, a Conn is a raw connection to it, a Reply is one
 // RESP value with the bytes it came in, Proc is what /proc says about a process.
 //
-// A test file calls Redis or Memcached for the subject, OracleRedis or OracleMemcached for the peer; every
+// A test file calls Redis or Memcached for the subject, OracleRedis, OracleMemcached or an Oracle for the peer; every
 // process ends with the test that started it, by its own pid. A peer or client that is not installed skips the test
 // through Missing, and Main repeats all such names at the end; with CI=true they are failures.
 //

@@ -1,5 +1,7 @@
 // Hosts with networks of their own, where packets can be lost in one direction, in both, or on the way to some.
 
+//go:build linux
+
 package harness
 
 import (

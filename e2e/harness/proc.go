@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 )
@@ -52,17 +51,6 @@ func (s *Server) CPU(t testing.TB) time.Duration {
 	return time.Duration(user+system) * 10 * time.Millisecond
 }
 
-// Still has any process stand still while f is done.
-func Still(t testing.TB, pid int, f func()) {
-	t.Helper()
-	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = syscall.Kill(pid, syscall.SIGCONT) }()
-	awaitStill(t, pid)
-	f()
-}
-
 func awaitStill(t testing.TB, pid int) {
 	t.Helper()
 	Eventually(t, Patience, fmt.Sprintf("process %d stands still", pid), func() (bool, string) { return standsStill(pid) })
@@ -101,23 +89,6 @@ func status(t testing.TB, pid int, field string) int64 {
 	}
 	t.Fatalf("no %s in /proc/%d/status", field, pid)
 	return 0
-}
-
-// Eventually waits until ok holds and fails the test after limit, with what the last look saw.
-func Eventually(t testing.TB, limit time.Duration, what string, ok func() (bool, string)) {
-	t.Helper()
-	limit = max(limit, Patience)
-	deadline := time.Now().Add(limit)
-	for {
-		done, seen := ok()
-		if done {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("not within %v: %s (last seen: %s)", limit, what, seen)
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
 }
 
 // BackNear fails unless the server's memory comes back to within allow bytes of base.

@@ -82,27 +82,6 @@ func Memcached(t testing.TB, args ...string) *Server {
 	return start(t, "memcached", "ours", Bin(t), port, all)
 }
 
-// OracleRedis starts Debian's redis-server.
-func OracleRedis(t testing.TB, args ...string) *Server {
-	t.Helper()
-	bin := Need(t, "redis-server")
-	port := FreePort(t)
-	all := append([]string{"--port", strconv.Itoa(port), "--save", "", "--appendonly", "no"}, args...)
-	return start(t, "redis", "oracle", bin, port, all)
-}
-
-// OracleMemcached starts Debian's memcached. It refuses to run as root without -u.
-func OracleMemcached(t testing.TB, args ...string) *Server {
-	t.Helper()
-	bin := Need(t, "memcached")
-	port := FreePort(t)
-	all := append([]string{"-p", strconv.Itoa(port), "-l", "127.0.0.1", "-U", "0"}, args...)
-	if os.Getuid() == 0 {
-		all = append(all, "-u", "root")
-	}
-	return start(t, "memcached", "oracle", bin, port, all)
-}
-
 // splitFlags turns our --name=value into the original's --name value.
 func splitFlags(args []string) []string {
 	var out []string
@@ -121,12 +100,18 @@ func start(t testing.TB, kind, name, bin string, port int, args []string) *Serve
 	t.Helper()
 	s := &Server{Kind: kind, Name: name, Net: "tcp", Port: port, Dir: t.TempDir()}
 	s.Addr = net.JoinHostPort("127.0.0.1", strconv.Itoa(port))
+	return s.launch(t, bin, args)
+}
+
+// launch is start for a Server whose address is already chosen.
+func (s *Server) launch(t testing.TB, bin string, args []string) *Server {
+	t.Helper()
 	if err := s.spawn(bin, args); err != nil {
 		t.Fatalf("%s: %v", bin, err)
 	}
 	t.Cleanup(func() { s.end(t) })
 	if err := s.ready(); err != nil {
-		t.Fatalf("%s %s %v: %v\n%s", name, bin, args, err, s.Output())
+		t.Fatalf("%s %s %v: %v\n%s", s.Name, bin, args, err, s.Output())
 	}
 	return s
 }
@@ -193,20 +178,18 @@ func Go(f func()) {
 
 // ready waits until the server answers one harmless request.
 func (s *Server) ready() error {
-	deadline := time.Now().Add(Patience)
 	var last error
-	for time.Now().Before(deadline) {
-		select {
-		case <-s.done:
-			return fmt.Errorf("it ended at once: %v", s.err)
-		default:
+	if !Poll(Patience, 5*time.Millisecond, func() bool {
+		if s.Ended() {
+			last = fmt.Errorf("it ended at once: %v", s.err)
+			return true
 		}
-		if last = s.ping(2 * time.Second); last == nil {
-			return nil
-		}
-		time.Sleep(5 * time.Millisecond)
+		last = s.ping(2 * time.Second)
+		return last == nil
+	}) {
+		return fmt.Errorf("no answer within %v: %v", Patience, last)
 	}
-	return fmt.Errorf("no answer within %v: %v", Patience, last)
+	return last
 }
 
 // AwaitReady waits until the server answers, for servers begun by Start.
@@ -265,7 +248,7 @@ func (s *Server) Signal(t testing.TB, sig syscall.Signal) {
 	if err := s.cmd.Process.Signal(sig); err != nil {
 		t.Fatal(err)
 	}
-	if sig == syscall.SIGSTOP {
+	if sig == sigStop {
 		awaitStill(t, s.Pid())
 	}
 }
@@ -299,12 +282,8 @@ func (s *Server) Output() string {
 func (s *Server) AwaitOutput(t testing.TB, text string, limit time.Duration) {
 	t.Helper()
 	limit = max(limit, Patience)
-	deadline := time.Now().Add(limit)
-	for !strings.Contains(s.Output(), text) {
-		if time.Now().After(deadline) {
-			t.Fatalf("%s did not print %q within %v:\n%s", s.Name, text, limit, tail(s.Output()))
-		}
-		time.Sleep(5 * time.Millisecond)
+	if !Poll(limit, 5*time.Millisecond, func() bool { return strings.Contains(s.Output(), text) }) {
+		t.Fatalf("%s did not print %q within %v:\n%s", s.Name, text, limit, tail(s.Output()))
 	}
 }
 

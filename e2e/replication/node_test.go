@@ -39,7 +39,7 @@ const (
 )
 
 // programs are those that are not ours.
-var programs = map[string]string{theirs: "redis-server", valkey: "valkey-server", redis8: "/opt/redis8/bin/redis-server"}
+var programs = map[string]harness.Oracle{theirs: harness.Redis7, valkey: harness.Valkey, redis8: harness.Redis8}
 
 // newNode starts a server that follows another one, or nobody (nil).
 func newNode(t *testing.T, kind string, primary *node, settings ...string) *node {
@@ -56,7 +56,7 @@ func newNode(t *testing.T, kind string, primary *node, settings ...string) *node
 	if kind == ours {
 		n.bin, n.args = harness.Bin(t), []string{"--engine=redis", "--config=" + file}
 	} else {
-		n.bin, n.args = harness.Need(t, programs[kind]), []string{file, "--bind", "127.0.0.1"}
+		n.args = []string{file, "--bind", "127.0.0.1"}
 	}
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -77,10 +77,11 @@ func writeFile(t *testing.T, name, text string) {
 
 func (n *node) start(t *testing.T) {
 	t.Helper()
-	n.Server = harness.Start(t, "redis", n.bin, n.port, n.args...)
 	if n.kind != ours {
-		n.Name = "oracle"
+		n.Server = programs[n.kind].Run(t, n.port, n.args...)
+		return
 	}
+	n.Server = harness.Start(t, "redis", n.bin, n.port, n.args...)
 	n.AwaitReady(t)
 }
 

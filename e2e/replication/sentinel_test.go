@@ -31,14 +31,11 @@ func newWatch(t *testing.T, kinds ...string) *watch {
 		}
 		w.nodes = append(w.nodes, newNode(t, kind, primary))
 	}
-	bin := harness.Need(t, "redis-server")
 	for range 3 {
 		port, file := harness.FreePort(t), filepath.Join(t.TempDir(), "sentinel.conf")
 		conf := fmt.Sprintf("port %d\nbind 127.0.0.1\nsentinel monitor cache 127.0.0.1 %d 2\nsentinel failover-timeout cache 6000\n", port, w.nodes[0].port)
 		writeFile(t, file, conf)
-		s := harness.Start(t, "redis", bin, port, file, "--sentinel")
-		s.Name = "oracle"
-		s.AwaitReady(t)
+		s := harness.Redis7.Run(t, port, file, "--sentinel")
 		// What takes many seconds with the usual periods, and half a minute where the machine is so busy that a Sentinel distrusts its clock.
 		c := s.Dial(t)
 		if r := c.Do("SENTINEL", "DEBUG", "INFO-PERIOD", "1000", "PUBLISH-PERIOD", "500", "ASK-PERIOD", "500", "TILT-PERIOD", "1000"); r.IsError() {

@@ -5,7 +5,6 @@ package redis
 import (
 	"bufio"
 	"bytes"
-	"io"
 	"net"
 	"os"
 	"os/exec"
@@ -15,46 +14,19 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/e2e/harness"
 )
 
 // startOriginal starts a redis-server on a socket, in a directory of its own, and gives a connection to it and its snapshot's name.
 func startOriginal(t *testing.T) (*wire, string) {
-	path, err := exec.LookPath("redis-server")
-	if err != nil {
-		t.Skip("no redis-server on this machine: snapshots are not compared with its")
-	}
-	dir := t.TempDir()
-	socket := filepath.Join(dir, "s")
-	cmd := exec.Command(path, "--port", "0", "--unixsocket", socket, "--save", "", "--enable-debug-command", "yes", "--dir", dir)
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		cmd.Process.Kill()
-		cmd.Wait()
-	})
-	lines := bufio.NewReader(out)
-	for line := ""; !strings.Contains(line, "ready to accept connections"); {
-		if line, err = lines.ReadString('\n'); err != nil {
-			t.Fatal("the server does not start: ", err)
-		}
-	}
-	go io.Copy(io.Discard, lines)
-	conn, err := net.Dial("unix", socket)
+	original := harness.OracleRedis70(t, "--enable-debug-command", "yes")
+	conn, err := net.Dial(original.Net, original.Addr)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
 	conn.SetDeadline(time.Now().Add(longestWait))
-	w := &wire{t, conn, bufio.NewReader(conn)}
-	if !strings.Contains(w.text("info", "server"), "redis_version:7.0.") {
-		t.Skip("the redis-server here is not 7.0")
-	}
-	return w, filepath.Join(dir, "dump.rdb")
+	return &wire{t, conn, bufio.NewReader(conn)}, filepath.Join(original.Dir, "dump.rdb")
 }
 
 // ask sends a request and gives the one line of its reply.

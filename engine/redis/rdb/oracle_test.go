@@ -10,12 +10,12 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/cachesrv/cachesrv/e2e/harness"
 )
 
 // oracle is a redis-server on a socket of its own and one connection to it.
@@ -26,41 +26,13 @@ type oracle struct {
 }
 
 func startOracle(t *testing.T) *oracle {
-	path, err := exec.LookPath("redis-server")
-	if err != nil {
-		t.Skip("no redis-server on this machine: our bytes are not compared with its")
-	}
-	socket := filepath.Join(t.TempDir(), "s")
-	cmd := exec.Command(path, "--port", "0", "--unixsocket", socket, "--save", "", "--appendonly", "no", "--enable-debug-command", "yes",
-		"--sanitize-dump-payload", "yes", "--dir", filepath.Dir(socket), "--crash-log-enabled", "no")
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		cmd.Process.Kill()
-		cmd.Wait()
-	})
-	lines := bufio.NewReader(out)
-	for line := ""; !strings.Contains(line, "ready to accept connections"); {
-		if line, err = lines.ReadString('\n'); err != nil {
-			t.Fatal("the server does not start: ", err)
-		}
-	}
-	go func() { io.Copy(io.Discard, lines) }()
-	conn, err := net.Dial("unix", socket)
+	original := harness.OracleRedis70(t, "--enable-debug-command", "yes", "--sanitize-dump-payload", "yes", "--crash-log-enabled", "no")
+	conn, err := net.Dial(original.Net, original.Addr)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
-	o := &oracle{t, conn, bufio.NewReader(conn)}
-	if !strings.Contains(o.must("INFO", "server"), "redis_version:7.0.") {
-		t.Skip("the redis-server here is not 7.0: its encodings differ")
-	}
-	return o
+	return &oracle{t, conn, bufio.NewReader(conn)}
 }
 
 // do sends a command and gives its reply flat: arrays as their elements in lines. failed is an error reply.
