@@ -84,6 +84,7 @@ conda() {
 
 command -v valkey-server >/dev/null || { conda valkey-server /opt/valkey valkey-server && ln -sf /opt/valkey/bin/valkey-server /usr/local/bin/; }
 conda redis-server /opt/redis8 redis-server=8.8
+conda helm /opt/helm kubernetes-helm=3.19.0
 conda golangci-lint /opt/golangci-lint golangci-lint=2.12.2 || echo "golangci-lint will be compiled when it is needed, which takes minutes"
 
 # npm writes the second file when it is done.

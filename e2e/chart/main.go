@@ -1,22 +1,14 @@
-// Command chart renders the Helm chart as helm template does, looks at it as helm lint does, and holds every object to the schema that Kubernetes has of its kind.
+// Command chart checks Kubernetes objects against the Go types of their kinds.
 //
-// Usage: chart DIRECTORY RELEASE VALUES [LIVE], the values in YAML. It writes the objects, or says what is wrong. With
-// LIVE, which are objects in YAML, it renders as helm upgrade does against a cluster that has those objects.
+// It reads YAML documents from standard input, and fails on an unknown kind, an unknown field or a value of the wrong type.
 package main
 
 import (
-	"errors"
 	"fmt"
-	"maps"
+	"io"
 	"os"
-	"slices"
 	"strings"
 
-	"helm.sh/helm/v3/pkg/chart/loader"
-	"helm.sh/helm/v3/pkg/chartutil"
-	"helm.sh/helm/v3/pkg/engine"
-	"helm.sh/helm/v3/pkg/lint"
-	"helm.sh/helm/v3/pkg/lint/support"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -35,55 +27,20 @@ var kinds = map[string]func() any{
 }
 
 func main() {
-	if err := run(os.Args[1:]); err != nil {
+	if err := run(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 }
 
-func run(args []string) error {
-	if len(args) != 3 && len(args) != 4 {
-		return errors.New("usage: chart DIRECTORY RELEASE VALUES [LIVE]")
-	}
-	c, err := loader.Load(args[0])
+func run() error {
+	objects, err := io.ReadAll(os.Stdin)
 	if err != nil {
 		return err
 	}
-	values, err := chartutil.ReadValues([]byte(args[2]))
-	if err != nil {
-		return err
-	}
-	release := chartutil.ReleaseOptions{Name: args[1], Namespace: "default", Revision: 1, IsInstall: true}
-	all, err := chartutil.ToRenderValues(c, values, release, chartutil.DefaultCapabilities)
-	if err != nil {
-		return err
-	}
-	var files map[string]string
-	if len(args) == 4 {
-		files, err = engine.RenderWithClientProvider(c, all, liveObjects(args[3]))
-	} else {
-		files, err = engine.Render(c, all)
-	}
-	if err != nil {
-		return err
-	}
-	for _, m := range lint.All(args[0], values, release.Namespace, true).Messages {
-		if m.Severity > support.InfoSev {
-			return m
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(files)) {
-		if strings.HasSuffix(name, ".txt") {
-			continue
-		}
-		for object := range strings.SplitSeq(files[name], "\n---\n") {
-			if strings.TrimSpace(object) == "" {
-				continue
-			}
-			if err := check(object); err != nil {
-				return fmt.Errorf("%s: %w\n%s", name, err, object)
-			}
-			fmt.Printf("---\n%s\n", strings.TrimSpace(object))
+	for object := range strings.SplitSeq(string(objects), "\n---\n") {
+		if err := check(object); err != nil {
+			return fmt.Errorf("%w\n%s", err, object)
 		}
 	}
 	return nil

@@ -17,24 +17,6 @@ import (
 	"github.com/cachesrv/cachesrv/e2e/harness"
 )
 
-// render gives the objects of the chart, or the reason why there are none. With live, the objects that a cluster has,
-// it renders as helm upgrade does; without, as helm template does.
-type render func(values string, live ...string) (string, error)
-
-// helm compiles the renderer, which has Helm's libraries in a module of its own.
-func helm(t *testing.T) render {
-	t.Helper()
-	program := filepath.Join(t.TempDir(), "chart")
-	build := exec.Command("go", "build", "-C", filepath.Join(harness.Root(), "e2e/chart"), "-pgo=off", "-o", program, ".")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	return func(values string, live ...string) (string, error) {
-		out, err := exec.Command(program, append([]string{filepath.Join(harness.Root(), "cmd/package/chart"), "cache", values}, live...)...).CombinedOutput()
-		return string(out), err
-	}
-}
-
 // settings writes the files that the servers of a chart get, and checks each as cachesrv config check does.
 func settings(t *testing.T, objects, dir string) (names []string) {
 	t.Helper()
