@@ -10,6 +10,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/core/racing"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/memcached"
 	"github.com/cachesrv/cachesrv/engine/redis"
@@ -17,6 +18,7 @@ import (
 
 // TestWeighsLikeAServer fills an engine by its own commands, with more keys in other shards, and compares.
 func TestWeighsLikeAServer(t *testing.T) {
+	racing.Alone(t)
 	for _, test := range []struct {
 		Data
 		keys int

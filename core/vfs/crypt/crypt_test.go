@@ -12,6 +12,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/cachesrv/cachesrv/core/racing"
 	"github.com/cachesrv/cachesrv/core/vfs"
 	"github.com/cachesrv/cachesrv/core/vfs/faults"
 	"github.com/cachesrv/cachesrv/core/vfs/simdisk"
@@ -338,6 +339,7 @@ func TestLikeAPlainFile(t *testing.T) {
 
 // TestF2ACutLogKeepsWhatWasSynced loses power at every step of a run that writes, syncs, cuts and closes a log.
 func TestF2ACutLogKeepsWhatWasSynced(t *testing.T) {
+	racing.Alone(t)
 	const seeds = 40
 	d := simdisk.New()
 	s := layer(t, d, keyOf(t, 1))

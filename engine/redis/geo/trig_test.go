@@ -7,6 +7,8 @@ import (
 	"math/big"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 // exact is the sine or cosine of x to some 200 bits: the series from x^from on.
@@ -32,6 +34,7 @@ func off(got float64, want *big.Float) float64 {
 }
 
 func TestTrig(t *testing.T) {
+	racing.Alone(t)
 	r := rand.New(rand.NewPCG(2, 2))
 	const most = 0.505 // a half is the rounding itself
 	for i := range 4000 {

@@ -7,10 +7,13 @@ import (
 	"math"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 // TestHardIsThePlainWay: random patterns and names, with no patience at all and with all of it.
 func TestHardIsThePlainWay(t *testing.T) {
+	racing.Alone(t)
 	rnd := rand.New(rand.NewPCG(2, 2))
 	pick := func(from string, n int) []byte {
 		b := make([]byte, rnd.IntN(n))

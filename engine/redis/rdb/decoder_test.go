@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core/pack"
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 // refusal is a value that must not be taken, with a word of the reason.
@@ -261,6 +262,7 @@ func TestR20Truncated(t *testing.T) {
 
 // TestR20Flipped damages every byte of every sample, the kind's too. What is taken nevertheless must hold all promises.
 func TestR20Flipped(t *testing.T) {
+	racing.Alone(t)
 	r := rand.New(rand.NewPCG(20, 20))
 	taken := 0
 	for _, s := range samples() {

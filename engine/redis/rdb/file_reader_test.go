@@ -15,6 +15,7 @@ import (
 	"testing/iotest"
 
 	"github.com/cachesrv/cachesrv/core/pack"
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 // file builds one: f writes the records.
@@ -210,6 +211,7 @@ func TestR21EveryFlippedByte(t *testing.T) {
 // TestR22EveryByteBehindARightChecksum changes every byte in several ways and makes the checksum right again, so that what lies behind it has to find the damage:
 // a file is taken or refused with a place in it, and reading it takes no more than a multiple of its size.
 func TestR22EveryByteBehindARightChecksum(t *testing.T) {
+	racing.Alone(t)
 	b := everything()
 	body := b[:len(b)-sumBytes]
 	refused, tried := 0, 0

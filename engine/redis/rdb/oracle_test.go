@@ -15,6 +15,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cachesrv/cachesrv/core/racing"
 	"github.com/cachesrv/cachesrv/e2e/harness"
 )
 
@@ -188,6 +189,7 @@ func (o *oracle) groupRead(key string, r *rand.Rand) {
 
 // TestRedisReadsWhatWeWrite takes random values of the server apart, writes them anew and has the server compare.
 func TestRedisReadsWhatWeWrite(t *testing.T) {
+	racing.Alone(t)
 	o := startOracle(t)
 	r := rand.New(rand.NewPCG(1, 2))
 	kinds := map[Kind]int{}

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 // hostile are the scripts of testdata/hostile.lua by name.
@@ -26,6 +28,7 @@ func hostile(t testing.TB) (names, texts []string) {
 
 // TestR23HostileScripts: each ends by a result, an error or the deadline, within its memory, and the next script finds nothing of it.
 func TestR23HostileScripts(t *testing.T) {
+	racing.Alone(t)
 	const memory = 48 << 20
 	names, texts := hostile(t)
 	s := NewState(ForScripts, Version{"7.2.0", 1})

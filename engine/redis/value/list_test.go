@@ -12,6 +12,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 // listTwin is a list under a key and the slice that it must equal.
@@ -166,6 +167,7 @@ func (w *listTwin) step(r *rand.Rand, l *List, grow int) {
 var listSettings = [][2]string{{"-2", "0"}, {"-1", "1"}, {"5", "0"}, {"1", "0"}, {"0", "0"}, {"60", "2"}, {"-5", "0"}, {"-2147483648", "2147483647"}}
 
 func TestListAgainstSlice(t *testing.T) {
+	racing.Alone(t)
 	for i, set := range listSettings {
 		t.Run(set[0]+","+set[1], func(t *testing.T) {
 			w := newListTwin(t, set[0], set[1], core.Options{})

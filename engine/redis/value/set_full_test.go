@@ -10,6 +10,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/pack"
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 // openSet is the set as a command finds it.
@@ -110,6 +111,7 @@ func (b *bench) compareSet(model map[string]bool) {
 }
 
 func TestSetWhereMemoryEnds(t *testing.T) {
+	racing.Alone(t)
 	for name, small := range map[string][2]int{"small": {512, 128}, "border": {20, 30}, "big": {0, 0}} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t, 2<<20, 3)

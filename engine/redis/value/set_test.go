@@ -16,6 +16,7 @@ import (
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/pack"
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 // setTwin is some sets, each under a key and as a map.
@@ -214,6 +215,7 @@ func (w *setTwin) step(r *rand.Rand, s []Set, texts bool, grow int) {
 }
 
 func TestSetAgainstMap(t *testing.T) {
+	racing.Alone(t)
 	for seed := range uint64(12) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		w := newSetTwin(t, seed, core.Options{}, "set-max-intset-entries", []string{"512", "40", "0"}[seed%3], "set-max-listpack-entries", []string{"128", "20", "0", "60"}[seed%4])

@@ -5,6 +5,8 @@ package value
 import (
 	"fmt"
 	"testing"
+
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 // openSorted is the sorted set as a command finds it.
@@ -13,6 +15,7 @@ func (b *bench) openSorted() SortedSet {
 }
 
 func TestSortedSetInAFullArena(t *testing.T) {
+	racing.Alone(t)
 	for _, most := range []int{0, 20, 128} {
 		b := newBench(t, 2<<20, uint64(most))
 		b.limit("zset-max-listpack-entries", most)

@@ -14,6 +14,7 @@ import (
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/pack"
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 // shelf is a store with one key of interest, and the limits of packed collections.
@@ -115,6 +116,7 @@ func modelName(r *rand.Rand) string {
 }
 
 func TestSortedSetModel(t *testing.T) {
+	racing.Alone(t)
 	for seed := range uint64(8) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 5))

@@ -11,6 +11,7 @@ import (
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/arena"
+	"github.com/cachesrv/cachesrv/core/racing"
 	"github.com/cachesrv/cachesrv/core/stream"
 )
 
@@ -161,6 +162,7 @@ func (x *streams) empty() {
 }
 
 func TestStreamsInAStore(t *testing.T) {
+	racing.Alone(t)
 	x := newStreams(t, core.Options{})
 	r := rand.New(rand.NewPCG(2, 2))
 	steps := 1_500
