@@ -5,15 +5,13 @@ vars:
   BIN: '{{.ROOT_DIR}}/bin/cachesrv'
   # Named so that a plain go build or go run leaves it out and is quick.
   PROFILE: '{{.ROOT_DIR}}/cmd/cachesrv/release.pgo'
-  # What more than one goroutine meets in. The other packages are data structures and codecs, which these tests run through too.
-  CONCURRENT: ./config/... ./core ./core/arena ./engine ./engine/certs ./engine/changelog ./engine/console/... ./engine/delivery ./engine/group/member ./engine/insight ./engine/monitoring ./engine/psync ./engine/sealed ./engine/sockets ./engine/uring ./engine/memcached/... ./engine/redis/acl ./engine/redis/aof ./engine/redis/persistence ./service ./service/metrics ./service/process ./service/subscriber
-  # Likewise; its tests take the longest, and wait for half of that.
-  REDIS: ./engine/redis
-  # All others. Where the race detector looks, it runs the very tests of the plain build, which are not run twice.
-  ALONE:
-    sh: (go list ./cmd/... ./config/... ./core/... ./engine/... ./service/...; go list {{.CONCURRENT}} {{.REDIS}}) | sort | uniq -u | tr '\n' ' '
-  # Whose tests keep data in the arena, or have one goroutine and leave the race detector out: for all others the tag changes nothing.
-  ARENA: ./core ./core/arena ./core/deque ./core/dict ./core/rank ./core/sorted ./core/stream ./core/table ./engine ./engine/changelog ./engine/insight ./engine/memcached ./engine/redis ./engine/redis/aof ./engine/redis/persistence ./engine/redis/value
+  # Every package with unit tests. Those of ./engine/redis take the longest and often wait, so CI runs them in parallel with the rest.
+  UNIT: ./cmd/... ./config/... ./core/... ./engine/... ./service/...
+  # Every build tag in the module; lint:platforms fails on a file whose tag is missing here.
+  TAGS: arenadebug,campaign,chart,measure,profile,terraform
+  # A command that prints the directories with files that TAGS exclude, which the linters check again without tags.
+  UNTAGGED: >-
+    grep -rlE --include='*.go' --exclude-dir=node_modules '^//go:build.*!({{.TAGS | replace "," "|"}})' . | xargs -n 1 dirname | sort -u
   # golangci-lint looks at what has been written since.
   RELEASED: 948d8e5
   # The release whose Go API must keep working.
@@ -26,23 +24,32 @@ tasks:
 
   test:
     desc: Install the test dependencies and run all tests (what CI runs)
-    deps: [install]
+    deps: [install, compile] # at the same time: installing mostly waits for the network
     cmds:
       - task: lint
       - task: lint:new
       - task: lint:api
+      - task: lint:platforms
+      # e2e/suite ends a single test that takes five minutes; a whole package may take as long as a busy machine needs.
+      - |
+        set -euo pipefail
+        others=$(go list {{.UNIT}} | grep -v '/engine/redis$' | xargs)
+        arena=$(e2e/arena-packages.sh {{.UNIT}} | xargs)
+        CGO_ENABLED=0 go run ./e2e/suite \
+          'race=CGO_ENABLED=1 -vet=off -race -count=1 -timeout=60m ./engine/redis' \
+          -- \
+          "race=CGO_ENABLED=1 -vet=off -race -count=1 -timeout=60m $others" \
+          -- \
+          'e2e=CACHESRV_BIN={{.BIN}} -vet=off -tags=chart -count=1 -p 2 -timeout=60m ./e2e/...' \
+          "arenadebug=-vet=off -tags=arenadebug -count=1 -timeout=60m $arena"
+
+  compile:
+    internal: true # the part of test that needs nothing installed; it must not walk e2e/node, where npm is writing
+    env: {GOGC: 400}
+    cmds:
       - task: build
         vars: {PGO: 'off'}
-      # e2e/suite ends a single test that takes five minutes; a whole package may take as long as a busy machine needs.
-      - >-
-        go run ./e2e/suite
-        'race=-vet=off -race -count=1 -timeout=60m {{.REDIS}}'
-        --
-        'race=-vet=off -race -count=1 -timeout=60m {{.CONCURRENT}}'
-        'arenadebug=CGO_ENABLED=0 -vet=off -tags=arenadebug -count=1 -timeout=60m {{.ARENA}}'
-        --
-        'e2e=CGO_ENABLED=0 CACHESRV_BIN={{.BIN}} -vet=off -count=1 -p 2 -timeout=60m ./e2e/...'
-        'unit=CGO_ENABLED=0 -vet=off -count=1 -timeout=60m {{.ALONE}}'
+      - CGO_ENABLED=1 go build -race {{.UNIT}}
 
   install:
     desc: Install the reference servers and clients that the tests use
@@ -65,21 +72,21 @@ tasks:
     cmds: ['CACHESRV_BIN={{.BIN}} go test -count=1 -v ./e2e/packages']
 
   chart:test:
-    desc: Test the Helm chart with the Helm libraries and Kubernetes types (two minutes to compile the first time)
+    desc: Test the Helm chart with helm and the Kubernetes types (part of test)
     deps: [install, build]
     cmds: ['CACHESRV_BIN={{.BIN}} go test -tags=chart -count=1 -v -run Chart ./e2e/manual']
 
   unit:
     desc: Unit tests
-    cmds: ['go run ./e2e/suite "unit=-pgo=off ./cmd/... ./config/... ./core/... ./engine/... ./service/..."']
+    cmds: ['go run ./e2e/suite "unit=-pgo=off {{.UNIT}}"']
 
   race:
     desc: Unit tests with the race detector
-    cmds: ['go run ./e2e/suite "race=-pgo=off -race {{.CONCURRENT}} {{.REDIS}}"']
+    cmds: ['go run ./e2e/suite "race=-pgo=off -race {{.UNIT}}"']
 
   arenadebug:
-    desc: Tests of core and engine with poisoned and guarded memory blocks
-    cmds: ['go run ./e2e/suite "arenadebug=-tags=arenadebug {{.ARENA}}"']
+    desc: Unit tests with poisoned and guarded memory blocks
+    cmds: ['go run ./e2e/suite "arenadebug=-tags=arenadebug $(e2e/arena-packages.sh {{.UNIT}})"']
 
   e2e:
     desc: End-to-end tests of the binary with real clients and servers
@@ -177,13 +184,11 @@ tasks:
 
   lint:
     desc: Check formatting and run go vet; lint:new applies more rules to new code
-    env: {CGO_ENABLED: 0} # as most tests and the program, so that everything is compiled once
+    env: {CGO_ENABLED: 0, GOGC: 400} # as most tests and the program, so that everything is compiled once
     cmds:
       - test -z "$(gofmt -l .)" || { gofmt -l .; exit 1; }
-      - go vet -pgo=off ./... # once for all tests, each stage of which would look at every dependency again
-      - go vet -pgo=off -tags=arenadebug ./core/arena
-      - go vet -pgo=off -tags=measure,campaign ./e2e/replication ./e2e/hosts ./e2e/group ./e2e/cluster
-      - go vet -pgo=off -tags=terraform ./e2e/service
+      - go vet -pgo=off -tags={{.TAGS}} ./... # once for all tests, each stage of which would look at every dependency again
+      - go vet -pgo=off $({{.UNTAGGED}})
 
   lint:new:
     desc: Run golangci-lint on lines changed since the release (if e2e/install.sh could not install it, the first run compiles it, which takes minutes)
@@ -192,12 +197,20 @@ tasks:
       - |
         lint=/opt/golangci-lint/bin/golangci-lint
         [ -x "$lint" ] || lint="go run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.12.2"
-        e2e/need-commit.sh {{.RELEASED}} $lint run --new-from-rev={{.RELEASED}} ./...
+        e2e/need-commit.sh {{.RELEASED}} $lint run --new-from-rev={{.RELEASED}} --build-tags={{.TAGS}} ./... &&
+          e2e/need-commit.sh {{.RELEASED}} $lint run --new-from-rev={{.RELEASED}} $({{.UNTAGGED}})
 
   lint:api:
     desc: Fail on incompatible changes to importable Go packages since the last release (apidiff)
     env: {CGO_ENABLED: 0}
     cmds: ['e2e/need-commit.sh {{.API}} go run -C e2e/typecheck . api ../.. {{.API}}']
+
+  lint:platforms:
+    desc: Type-check and assemble every file, for arm64, macOS, Windows and other platforms
+    env: {CGO_ENABLED: 0}
+    cmds:
+      - go test -C e2e/typecheck -vet=off .
+      - go run -C e2e/typecheck . platforms ../.. {{.TAGS}}
 
   bench:hitratio:
     desc: Replay the recorded traces with room for 5 to 50 % of their keys, and check the adaptive policy's hit ratio (CACHESRV_TRACES sets their directory)
