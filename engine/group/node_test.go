@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 // world is a group in simulated time. The consensus is a log that all see the same of, each as late as it likes.
@@ -250,6 +252,7 @@ func (w *world) run(d time.Duration) {
 }
 
 func TestOneServerTakesWrites(t *testing.T) {
+	racing.Alone(t)
 	terms, fenced := uint64(0), 0
 	for seed := range uint64(60) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

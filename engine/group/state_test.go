@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 // history makes random changes, most of which fit the state.
@@ -100,6 +102,7 @@ func check(before, s *State, c *Change) error {
 }
 
 func TestRandomHistories(t *testing.T) {
+	racing.Alone(t)
 	promoted := 0
 	for seed := range uint64(100) {
 		h := &history{r: rand.New(rand.NewPCG(seed, 1))}
