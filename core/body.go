@@ -15,52 +15,52 @@ import (
 	"github.com/cachesrv/cachesrv/core/table"
 )
 
-// body is a structure that an item owns, opened from its root: the item's value, whose first word is always the bytes of its blocks. Commands
+// Body is a structure that an item owns, opened from its root: the item's value, whose first word is always the bytes of its blocks. Commands
 // open the structure's own type instead; this is what the store does with any of them.
-type body interface {
+type Body interface {
 	Encode(root []byte)
 	Bytes() int64                                             // of all blocks, rounding included
 	FreeStep(budget int) (done bool)                          // frees about budget elements; when done, nothing is left
 	Compact(from uint64, budget int) (next uint64, moved int) // moves what lies in evacuated spans; 0 starts and ends
 }
 
-// structure is how the bodies of a type are opened and copied.
-type structure struct {
-	open  func(a *arena.Arena, root []byte) body
-	clone func(b body) (body, bool) // false: no memory
+// Structure is how the bodies of a type are opened and copied. StructureOf makes one.
+type Structure struct {
+	open  func(a *arena.Arena, root []byte) Body
+	clone func(b Body) (Body, bool) // false: no memory
 	spare *sync.Pool                // of bodies for open; evicting and compacting would else leave garbage for every item
 }
 
-// structures has a row for each type whose items can own blocks. A new type is a row here.
-var structures = [Types]structure{
-	List:      structureOf(deque.Open),
-	Set:       structureOf(func(a *arena.Arena, root []byte) dict.Dict { return dict.Open(a, root, dict.Set) }),
-	SortedSet: structureOf(sorted.Open),
-	Hash:      structureOf(func(a *arena.Arena, root []byte) dict.Dict { return dict.Open(a, root, dict.Map) }),
-	Stream:    structureOf(stream.Open),
+// builtIn has a row for each built-in type whose items can own blocks. DefineType adds others to a store's copy.
+var builtIn = [MaxTypes]Structure{
+	List:      StructureOf(deque.Open),
+	Set:       StructureOf(func(a *arena.Arena, root []byte) dict.Dict { return dict.Open(a, root, dict.Set) }),
+	SortedSet: StructureOf(sorted.Open),
+	Hash:      StructureOf(func(a *arena.Arena, root []byte) dict.Dict { return dict.Open(a, root, dict.Map) }),
+	Stream:    StructureOf(stream.Open),
 }
 
-// structureOf makes the row of a structure that lives on its user's stack.
-func structureOf[T any, P interface {
+// StructureOf describes a body that lives on its user's stack. Clone reports false if there is no memory.
+func StructureOf[T any, P interface {
 	*T
-	body
+	Body
 	Clone() (T, bool)
-}](open func(a *arena.Arena, root []byte) T) structure {
+}](open func(a *arena.Arena, root []byte) T) Structure {
 	spare := &sync.Pool{New: func() any { return new(T) }}
-	return structure{
-		open: func(a *arena.Arena, root []byte) body {
+	return Structure{
+		open: func(a *arena.Arena, root []byte) Body {
 			t := spare.Get().(*T)
 			*t = open(a, root)
 			return P(t)
 		},
 		spare: spare,
-		clone: func(b body) (body, bool) { t, ok := b.(P).Clone(); return P(&t), ok },
+		clone: func(b Body) (Body, bool) { t, ok := b.(P).Clone(); return P(&t), ok },
 	}
 }
 
-func openBody(a *arena.Arena, t Type, root []byte) body { return structures[t].open(a, root) }
+func (s *Store) openBody(t Type, root []byte) Body { return s.types.structures[t].open(s.mem, root) }
 
-func (s *Store) body(it Item) body { return openBody(s.mem, it.Type(), it.Value()) }
+func (s *Store) body(it Item) Body { return s.openBody(it.Type(), it.Value()) }
 
 // Arena is where structures keep their blocks.
 func (t *Tx) Arena() *arena.Arena { return t.s.mem }
@@ -130,19 +130,19 @@ func (s *Store) disown(it Item) {
 func (s *Store) freeRoot(t Type, root []byte) {
 	bytes := int64(binary.LittleEndian.Uint64(root))
 	if bytes <= freeAtOnce {
-		b := openBody(s.mem, t, root)
+		b := s.openBody(t, root)
 		for !b.FreeStep(freeStep) {
 		}
-		structures[t].spare.Put(b)
+		s.types.structures[t].spare.Put(b)
 		return
 	}
 	s.sizes.dying.Add(bytes)
 	s.freer.pending.Add(1)
-	s.freeLater(openBody(s.mem, t, append([]byte(nil), root...)))
+	s.freeLater(s.openBody(t, append([]byte(nil), root...)))
 }
 
 // freeLater has a structure, if it is not nil, and keyspaces that nobody else knows any more freed in the background.
-func (s *Store) freeLater(b body, spaces ...*keyspace) {
+func (s *Store) freeLater(b Body, spaces ...*keyspace) {
 	f := &s.freer
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -159,7 +159,7 @@ func (s *Store) freeLater(b body, spaces ...*keyspace) {
 // freer is what waits to be freed in the background. mu guards it.
 type freer struct {
 	mu     sync.Mutex
-	bodies []body
+	bodies []Body
 	spaces []*keyspace
 	busy   bool // somebody works at it
 
@@ -172,7 +172,7 @@ func (s *Store) Freeing() (pending, freed int64) {
 }
 
 // next gives one of both kinds; neither: that was all.
-func (f *freer) next() (b body, ks *keyspace) {
+func (f *freer) next() (b Body, ks *keyspace) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch {
@@ -206,7 +206,7 @@ func (s *Store) free() {
 }
 
 // freeBody frees a structure that counts as dying. pause is called between pieces; it ends the work by saying false.
-func (s *Store) freeBody(b body, pause func() bool) bool {
+func (s *Store) freeBody(b Body, pause func() bool) bool {
 	for {
 		before := b.Bytes()
 		done := b.FreeStep(freeStep)
@@ -253,7 +253,7 @@ func (s *Store) compactBody(it Item, from uint64, budget int) (next uint64, move
 	b := s.body(it)
 	next, moved = b.Compact(from, budget)
 	b.Encode(it.Value())
-	structures[it.Type()].spare.Put(b)
+	s.types.structures[it.Type()].spare.Put(b)
 	return next, moved
 }
 

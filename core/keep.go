@@ -35,6 +35,10 @@ const (
 	keptFormat = 5
 	oldestKept = 2 // its tables have fewer lengths
 
+	// The format word also has a bit for each defined type that was stored, from this bit on. A version that predates
+	// such types takes the word for a newer format and does not use the file.
+	typesShift = 32
+
 	markLen   = 16 // drawn at every end, in page 0 and in the ledger: they belong together
 	maxMemo   = 256 << 20
 	quietWait = time.Second
@@ -159,7 +163,7 @@ func (s *Store) settle() {
 
 func (s *Store) saveHead(w *ledger.Writer, mark []byte) {
 	w.Section(keptName)
-	w.Uint(keptFormat)
+	w.Uint(keptFormat | uint64(s.types.used.Load())<<typesShift)
 	w.Bytes([]byte(s.file.id))
 	w.Bytes(mark)
 	w.Uint(uint64(len(s.shards)))

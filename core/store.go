@@ -75,6 +75,7 @@ type Store struct {
 	stop       chan struct{}
 	hurry      atomic.Bool // what is being freed is freed to the end, whatever stop says
 	file       *memoryFile // nil without
+	types      typeTable
 	running    sync.WaitGroup
 	closing    sync.Once
 }
@@ -122,6 +123,7 @@ func open(o Options) (*Store, error) {
 // assemble is a store over an arena, which an error leaves to the caller.
 func assemble(o Options, mem *arena.Arena) (*Store, error) {
 	s := &Store{mem: mem, seed: o.Seed, now: o.Now, gate: xsync.NewRBMutex(), spawn: o.Spawn, stop: make(chan struct{}), compactNow: make(chan struct{}, 1)}
+	s.types.structures = builtIn
 	s.shards = make([]shard, o.Shards)
 	s.holds.mark = make([]atomic.Bool, o.Shards)
 	s.Follow(-1)

@@ -184,7 +184,8 @@ var errNew = errors.New("there was no memory file")
 // load is restore with a ledger that is whole; size is the length of the memory file.
 func (m *memoryFile) load(r *ledger.Reader, o Options, size int64) (*Store, error) {
 	r.Section(keptName)
-	if format := r.Uint(math.MaxUint64); r.Err() != nil || format < oldestKept || format > keptFormat {
+	word := r.Uint(math.MaxUint64)
+	if format := word % (1 << typesShift); r.Err() != nil || format < oldestKept || format > keptFormat {
 		return nil, errors.Join(ErrFormat, r.Err())
 	}
 	id, mark := r.Bytes(4096), r.Bytes(markLen)
@@ -218,6 +219,7 @@ func (m *memoryFile) load(r *ledger.Reader, o Options, size int64) (*Store, erro
 	s, err := assemble(o, mem)
 	if err == nil {
 		s.version.Store(version)
+		s.types.used.Store(uint32(word >> typesShift))
 		s.sweeper.base = base
 		m.warm.Saved = time.UnixMilli(saved)
 		err = s.load(r, m, int(databases))

@@ -41,19 +41,19 @@ func (s *Store) disownExpired(it Item) {
 	}
 	s.sizes.dying.Add(it.Owned())
 	s.freer.pending.Add(1)
-	s.freeLater(&expiredBody{body: openBody(s.mem, it.Type(), bytes.Clone(it.Value())), s: s})
+	s.freeLater(&expiredBody{Body: s.openBody(it.Type(), bytes.Clone(it.Value())), s: s})
 }
 
 // expiredBody measures the time spent on freeing a body, without the pauses in between.
 type expiredBody struct {
-	body
+	Body
 	s    *Store
 	took time.Duration
 }
 
 func (b *expiredBody) FreeStep(budget int) (done bool) {
 	began := time.Now()
-	done = b.body.FreeStep(budget)
+	done = b.Body.FreeStep(budget)
 	b.took += time.Since(began)
 	if f := b.s.onWork.Load(); done && f != nil {
 		(*f)(Sweeping, b.took)

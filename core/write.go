@@ -24,6 +24,9 @@ func (t *Tx) place(db int, k Key, v *Value, replace bool) error {
 	if len(k.Name) > MaxName || len(v.Bytes) > MaxValue {
 		return ErrTooLarge
 	}
+	if int(v.Type) >= Types {
+		t.s.types.use(v.Type)
+	}
 	var p table.Probe
 	it := t.findAt(db, k, &p)
 	sh := shapeOf(len(k.Name), v, len(v.Bytes))
@@ -274,7 +277,7 @@ func (t *Tx) Copy(db int, k Key, toDB int, to Key) (bool, error) {
 	if !v.Owns {
 		return true, t.put(toDB, to, v, it.Access())
 	}
-	twin, ok := structures[it.Type()].clone(t.s.body(it))
+	twin, ok := t.s.types.structures[it.Type()].clone(t.s.body(it))
 	if !ok {
 		return true, ErrNoMemory
 	}

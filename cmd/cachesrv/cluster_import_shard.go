@@ -112,7 +112,7 @@ func (s *importShard) copy(link *psync.Conn) error {
 		s.total.Add(int64(keys))
 		return nil
 	}}
-	var d rdb.Decoder
+	d := rdb.Decoder{Extensions: rdb.WellFormed} // the target validates them
 	defer d.Close()
 	for {
 		chunk, err := file.Next()

@@ -67,6 +67,9 @@ func tellSummary(c *cobra.Command, s *rdb.Summary) {
 	fmt.Fprintf(out, "  %d keys in %d databases, %d of them with an expiry, %d expired by now\n", s.Total(), s.Databases, s.Expiring, s.Expired)
 	fmt.Fprintf(out, "  strings %d, lists %d, sets %d, sorted sets %d, hashes %d, streams %d\n", s.Keys[rdb.String], s.Keys[rdb.List], s.Keys[rdb.Set],
 		s.Keys[rdb.SortedSet], s.Keys[rdb.Hash], s.Keys[rdb.Stream])
+	if n := s.Keys[rdb.Module]; n > 0 {
+		fmt.Fprintf(out, "  values of other types %d\n", n)
+	}
 	if s.Libraries > 0 {
 		fmt.Fprintf(out, "  %d function libraries\n", s.Libraries)
 	}

@@ -95,7 +95,7 @@ func cmdACLCAT(c *client) error {
 	}
 	var names []string
 	for _, cmd := range c.e.table.rows {
-		if cmd.Categories()&command.CatNames[i].Cat != 0 {
+		if cmd.Categories()&c.e.table.cats[i].Cat != 0 {
 			names = append(names, cmd.Full)
 		}
 	}

@@ -91,7 +91,7 @@ func (c *client) commandInfo(cmd *command.Row) {
 	c.Integer(int64(place.Step))
 	words = words[:0]
 	cats := cmd.Categories()
-	for _, n := range command.CatNames {
+	for _, n := range c.e.table.cats {
 		if cats&n.Cat != 0 {
 			words = append(words, "@"+n.Name)
 		}
@@ -312,10 +312,10 @@ func cmdCOMMANDLIST(c *client) error {
 	case len(args) != 3 || !command.EqualFold(args[0], "filterby"):
 		return command.ErrSyntax
 	case command.EqualFold(args[1], "module"):
-		wanted = func(*command.Row) bool { return false }
+		wanted = func(cmd *command.Row) bool { return cmd.Module != "" && command.SameName(args[2], cmd.Module) }
 	case command.EqualFold(args[1], "aclcat"):
 		var cat command.Category
-		for _, n := range command.CatNames {
+		for _, n := range c.e.table.cats {
 			if command.EqualFold(args[2], n.Name) {
 				cat = n.Cat
 			}

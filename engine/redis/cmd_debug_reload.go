@@ -68,7 +68,10 @@ func (c *client) reload(how reloading) error {
 func (e *Engine) empty() {
 	t := e.store.NewTx()
 	t.Enter()
-	t.Exclusive(func() { t.Flush(-1, false) })
+	t.Exclusive(func() {
+		t.Flush(-1, false)
+		e.clearAux(t)
+	})
 	t.Leave()
 	_ = e.scripts.functions.change(func(*librarySet) (*librarySet, error) { return noLibraries, nil })
 }

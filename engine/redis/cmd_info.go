@@ -43,7 +43,7 @@ var sections = []section{
 	{name: "Stats", rows: statsRows},
 	{name: "Replication", rows: slices.Concat(replicationRows, groupRows)},
 	{name: "CPU", rows: cpuRows},
-	{name: "Modules"},
+	{name: "Modules", things: moduleRows{}},
 	{name: "Commandstats", rare: true, things: commandRows},
 	{name: "Errorstats", things: errorRows},
 	{name: "Latencystats", rare: true, things: latencyRows{}},

@@ -50,7 +50,11 @@ func cmdMEMORYUSAGE(c *client) error {
 		c.Null()
 		return nil
 	}
-	c.Integer(it.Bytes() + core.SlotBytes)
+	n := it.Bytes() + core.SlotBytes
+	if size := c.Server.Types.Of(it.Type()).Size; size != nil {
+		n += size(&c.Context, it)
+	}
+	c.Integer(n)
 	return nil
 }
 

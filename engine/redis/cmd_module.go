@@ -1,8 +1,13 @@
-// MODULE: this server loads none, and says so as one that has none.
+// MODULE: this server loads none. It lists those whose commands are built in, since clients check for them.
 
 package redis
 
-import "github.com/cachesrv/cachesrv/engine/redis/internal/command"
+import (
+	"fmt"
+
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/stat"
+)
 
 func moduleCommands() []*command.Row {
 	const change = command.Admin | command.NoScript | command.NoAsyncLoading | command.Guarded | command.Free
@@ -19,9 +24,31 @@ func moduleCommands() []*command.Row {
 
 // MODULE LIST
 func cmdMODULELIST(c *client) error {
-	c.Array(0)
+	c.Array(len(c.e.table.modules))
+	for _, m := range c.e.table.modules {
+		c.Mapping(4)
+		c.BulkString("name")
+		c.BulkString(m.Name)
+		c.BulkString("ver")
+		c.Integer(int64(m.Version))
+		c.BulkString("path")
+		c.BulkString("")
+		c.BulkString("args")
+		c.Array(0)
+	}
 	return nil
 }
+
+// moduleRows is the Modules section of INFO.
+type moduleRows struct{}
+
+func (moduleRows) lines(r *reading, out *infoText) {
+	for _, m := range r.e.table.modules {
+		out.add("module", fmt.Sprintf("name=%s,ver=%d,api=1,filters=0,usedby=[],using=[],options=[]", m.Name, m.Version))
+	}
+}
+
+func (moduleRows) samples(*reading, func(stat.Sample)) {}
 
 // MODULE LOAD path [arg …]; MODULE LOADEX path [CONFIG name value …] [ARGS arg …]
 func cmdMODULELOAD(c *client) error {
@@ -37,7 +64,7 @@ func cmdMODULEUNLOAD(*client) error {
 // MODULE HELP
 func cmdMODULEHELP(c *client) error {
 	c.Help(
-		"LIST", "    List loaded modules (always empty).",
+		"LIST", "    List the built-in modules.",
 		"LOAD <path> [<arg> ...]", "    Load the module at <path>. Not supported by this server.",
 		"LOADEX <path> [[CONFIG NAME VALUE] [CONFIG NAME VALUE]] [ARGS ...]", "    Load a module with settings. Not supported by this server.",
 		"UNLOAD <name>", "    Unload a module.")

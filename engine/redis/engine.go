@@ -105,19 +105,26 @@ func newCounter() *xsync.Counter { return xsync.NewCounter() }
 
 // New makes the engine. It follows the settings as they change.
 func New(store *core.Store, settings *config.Settings, log hclog.Logger) (*Engine, error) {
+	return newEngine(store, settings, log, familiesFor(settings))
+}
+
+func newEngine(store *core.Store, settings *config.Settings, log hclog.Logger, families []command.Family) (*Engine, error) {
 	id := make([]byte, 20)
 	if _, err := rand.Read(id); err != nil {
 		return nil, err
 	}
 	e := &Engine{
 		store: store, settings: settings, log: log,
-		table:        newTable(familiesFor(settings)),
+		table:        newTable(families),
 		started:      time.Now(),
 		runID:        hex.EncodeToString(id),
 		tracking:     settings.Value("latency-tracking"),
 		certUser:     settings.Value("tls-auth-clients-user"),
 		clientMemory: settings.Value("maxmemory-clients"),
 		errorKinds:   xsync.NewMapOf[string, *xsync.Counter](),
+	}
+	if err := e.table.types.Define(store); err != nil {
+		return nil, err
 	}
 	e.shared.Init(store, settings, log, e.table.types)
 	e.follower = newFollower(e)

@@ -22,7 +22,10 @@ func NewFileCheck() *FileCheck {
 func (c *FileCheck) Command(words [][]byte) error { return c.e.table.known(words) }
 
 // Snapshots checks snapshots.
-func (c *FileCheck) Snapshots() rdb.Checker { return rdb.Checker{Twice: true, Library: c.library} }
+func (c *FileCheck) Snapshots() rdb.Checker {
+	records := &auxLoader{table: c.e.table}
+	return rdb.Checker{Twice: true, Library: c.library, Extensions: c.e.table.types.Check, ModuleAux: records.read}
+}
 
 func (c *FileCheck) library(source string) error {
 	lib, err := script.NewState(script.ForFunctions, scriptVersion).Load(source, c.e.keyPositions, nil, script.Limits{Memory: scriptMemory})

@@ -34,7 +34,7 @@ func (k kept) WriteEmpty(to io.Writer) (err error) {
 		return b[:0]
 	}
 	w.beginFile(int(k.settings.Int("rdb-version")), rdbAux{}, k.store.Memory().Used)
-	w.End()
+	w.endFile()
 	if w.Full(w.Out); err != nil {
 		return err
 	}

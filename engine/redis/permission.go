@@ -175,24 +175,24 @@ func (c *client) ReadsAnything() bool {
 
 // aclCommands is the table as the rules see it. What a command that looks at its subcommands itself is followed by is an argument.
 func (t *table) forRules() *acl.Commands {
-	names := make([]string, len(command.CatNames))
-	for i, n := range command.CatNames {
+	names := make([]string, len(t.cats))
+	for i, n := range t.cats {
 		names[i] = n.Name
 	}
 	list := make([]*acl.Command, len(t.all))
 	for i, cmd := range t.all {
-		list[i] = aclCommand(cmd)
+		list[i] = t.aclCommand(cmd)
 		for _, sub := range cmd.Subs {
-			list[i].Subs = append(list[i].Subs, aclCommand(sub))
+			list[i].Subs = append(list[i].Subs, t.aclCommand(sub))
 		}
 	}
 	return acl.NewCommands(list, names)
 }
 
-func aclCommand(cmd *command.Row) *acl.Command {
+func (t *table) aclCommand(cmd *command.Row) *acl.Command {
 	out := &acl.Command{Name: cmd.Full, ID: cmd.ID}
 	cats := cmd.Categories()
-	for i, n := range command.CatNames {
+	for i, n := range t.cats {
 		if cats&n.Cat != 0 {
 			out.Cats |= 1 << i
 		}

@@ -228,6 +228,8 @@ func (c *fullCopy) swap() {
 		gone := h.Tx.TakeOver()
 		h.st.dirty.Add(int64(max(gone, 1)))
 		_ = e.scripts.functions.change(func(*librarySet) (*librarySet, error) { return c.load.libs, nil })
+		e.clearAux(h.Tx)
+		c.load.records.install(h.Tx)
 		if h.Tx.Ready() {
 			h.serve()
 		}

@@ -40,10 +40,15 @@ type commandForm struct {
 // errMoved would be a fault of ours: an item that is walked does not change.
 var errMoved = errors.New("a value changed length while it was being written")
 
-// beginCommands writes the functions of the moment.
+// beginCommands writes the functions and the families' state of the moment.
 func (s *snapshotWriter) beginCommands() {
 	for _, lib := range s.e.scripts.functions.load().libs {
 		s.words([]byte("FUNCTION"), []byte("LOAD"), []byte(lib.Source))
+	}
+	for aux := range s.e.table.eachAux {
+		for _, words := range aux.Commands(&s.e.shared) {
+			s.words(words...)
+		}
 	}
 }
 

@@ -22,16 +22,17 @@ import (
 type loader struct {
 	e *Engine
 	persistence.Loading
-	beside bool                           // into the databases beside those that are served; the functions are left to the caller
+	beside bool                           // into the databases beside those that are served; the functions and auxiliary records are left to the caller
 	told   func(name, value string) error // of what the file says of itself, before there are keys; may be nil
 
-	file   rdb.FileReader
-	chunks chan *rdb.Chunk
-	libs   *librarySet
-	failed atomic.Bool
-	once   sync.Once
-	err    error // the first, from failed on
-	wait   sync.WaitGroup
+	file    rdb.FileReader
+	chunks  chan *rdb.Chunk
+	libs    *librarySet
+	records *auxLoader
+	failed  atomic.Bool
+	once    sync.Once
+	err     error // the first, from failed on
+	wait    sync.WaitGroup
 
 	keys, gone atomic.Int64 // stored; left out since they have expired
 	odds       atomic.Int64 // that odd was told of
@@ -45,7 +46,8 @@ func (l *loader) load(r io.Reader) (rest io.Reader, err error) {
 	if l.libs = e.scripts.functions.load(); l.beside {
 		l.libs = noLibraries
 	}
-	l.file = rdb.FileReader{From: r, Databases: e.store.Databases(), NoSum: !e.settings.Bool("rdbchecksum"), Library: l.library, Module: l.module, Aux: l.aux, Sizes: l.sizes, Odd: l.odd}
+	l.records = e.auxLoader()
+	l.file = rdb.FileReader{From: r, Databases: e.store.Databases(), NoSum: !e.settings.Bool("rdbchecksum"), Library: l.library, Module: l.module, ModuleAux: l.records.read, Aux: l.aux, Sizes: l.sizes, Odd: l.odd}
 	if l.Size >= fillingFrom {
 		e.store.Filling(true)
 		defer e.store.Filling(false)
@@ -69,6 +71,9 @@ func (l *loader) load(r io.Reader) (rest io.Reader, err error) {
 	}
 	if libs := l.libs; !l.beside && libs != e.scripts.functions.load() {
 		_ = e.scripts.functions.change(func(*librarySet) (*librarySet, error) { return libs, nil })
+	}
+	if !l.beside {
+		l.records.enterAndInstall()
 	}
 	return l.file.Rest(), nil
 }
@@ -192,7 +197,7 @@ func (l *loader) work() {
 			panic(r) // for the log
 		}
 	}()
-	var d rdb.Decoder
+	d := rdb.Decoder{Extensions: l.e.table.types.Check}
 	var b keyBatch
 	c := l.e.hand()
 	c.Tx.Cause = core.CauseLoad

@@ -52,6 +52,8 @@ type recordWriter struct {
 	c   *client // reads the values
 	use bool    // keep when or how often keys were used
 
+	modules []auxRecord // captured when the file began
+
 	commands bool // keys as commands that make them, not as records
 	commandForm
 }
@@ -184,6 +186,14 @@ func (w *recordWriter) beginFile(version int, aux rdbAux, used int64) {
 	for _, lib := range w.e.scripts.functions.load().libs {
 		w.Library(lib.Source)
 	}
+	w.modules = w.e.captureAux()
+	writeAux(&w.FileWriter, w.modules, false)
+}
+
+// endFile writes what follows the keys, except the checksum.
+func (w *recordWriter) endFile() {
+	writeAux(&w.FileWriter, w.modules, true)
+	w.End()
 }
 
 // count takes note of how much there is to do.
@@ -196,7 +206,7 @@ func (s *snapshotWriter) count() {
 func (s *snapshotWriter) end() {
 	if !s.commands {
 		s.Name = nil
-		s.End()
+		s.endFile()
 	}
 }
 

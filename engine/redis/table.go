@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 	"github.com/cachesrv/cachesrv/engine/redis/syntax"
 )
 
@@ -23,13 +24,15 @@ type table struct {
 
 	families []command.Family
 	types    *command.Types
+	cats     []command.CatName // the built-in ACL categories, then those of the families
+	modules  []command.Module
 }
 
 // newTable builds the table and panics on a row that contradicts itself: that is a mistake in the source.
 func newTable(families []command.Family) *table {
-	t := &table{families: families, types: command.NewTypes(families)}
+	t := &table{families: families, types: command.NewTypes(families), cats: slices.Clone(command.CatNames)}
 	for _, family := range families {
-		t.all = append(t.all, family.Commands...)
+		t.addFamily(family)
 	}
 	size := 64
 	for size < 4*len(t.all) {
@@ -45,6 +48,39 @@ func newTable(families []command.Family) *table {
 	}
 	t.multi, t.exec = t.find([]byte("multi")), t.find([]byte("exec"))
 	return t
+}
+
+// addFamily lists a family's rows, and gives them its category and module.
+func (t *table) addFamily(f command.Family) {
+	t.all = append(t.all, f.Commands...)
+	if f.Module.Name != "" && !slices.ContainsFunc(t.modules, func(m command.Module) bool { return m.Name == f.Module.Name }) {
+		t.modules = append(t.modules, f.Module)
+	}
+	if a := f.Aux; a != nil && (!rdb.ModuleType{Name: a.Module}.Valid() || a.Save == nil || a.Load == nil || a.Clear == nil || a.Commands == nil) {
+		panic("redis: incomplete auxiliary record: " + a.Module)
+	}
+	cat := t.category(f.Category)
+	for _, cmd := range f.Commands {
+		for _, row := range append([]*command.Row{cmd}, cmd.Subs...) {
+			row.Cats |= cat
+			row.Module = f.Module.Name
+		}
+	}
+}
+
+// category returns the bit of a category, and assigns the next free one to a new name. It is 0 for no name.
+func (t *table) category(name string) command.Category {
+	if name == "" {
+		return 0
+	}
+	i := slices.IndexFunc(t.cats, func(c command.CatName) bool { return c.Name == name })
+	if i < 0 {
+		if i = len(t.cats); i == 64 || name != strings.ToLower(name) {
+			panic("redis: too many ACL categories, or one not in lower case: " + name)
+		}
+		t.cats = append(t.cats, command.CatName{Cat: 1 << i, Name: name})
+	}
+	return t.cats[i].Cat
 }
 
 // place puts a row where find looks for what it is called.

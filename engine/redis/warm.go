@@ -8,13 +8,14 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strings"
 
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
 // A memo is the length and the time of the snapshot that lay on the disk at the end (16 bytes), and the libraries as FUNCTION DUMP gives
-// them; behind those stands where the data lies in the stream of changes, if that is known. Who puts another snapshot there while the server is down wants that one to be loaded.
+// them; behind those stand the families' auxiliary records and where the data lies in the stream of changes, if that is known. Who puts another snapshot there while the server is down wants that one to be loaded.
 // Cached scripts, the slow log, latency, statistics, and which client had read what are not kept.
 const (
 	memoHead    = 16
@@ -32,7 +33,7 @@ func (e *Engine) Memo() (memo []byte, keep bool) {
 	if e.data.Progress.On() || e.stopping.discard.Load() {
 		return nil, false
 	}
-	return append(append(e.dumpMark(), e.dumpLibraries()...), e.originNow().note()...), true
+	return slices.Concat(e.dumpMark(), e.dumpLibraries(), e.auxMemo(), []byte(e.originNow().note())), true
 }
 
 // noteMark begins the origin's note in a memo.
@@ -109,6 +110,11 @@ func (e *Engine) recall(memo []byte) error {
 		return errExchange
 	}
 	memo, o := cutNote(memo[memoHead:])
+	records := e.auxLoader()
+	memo, err := records.cutMemo(memo)
+	if err != nil {
+		return err
+	}
 	sources, ok, err := rdb.Libraries(memo)
 	if err != nil || !ok {
 		return errMemo
@@ -124,5 +130,6 @@ func (e *Engine) recall(memo []byte) error {
 		}
 	}
 	e.origin = o
+	records.enterAndInstall()
 	return e.scripts.functions.change(func(*librarySet) (*librarySet, error) { return set, nil })
 }

@@ -46,7 +46,7 @@ func (c *Checked) file(files vfs.FS, path string) error {
 	defer f.Close()
 	switch {
 	case strings.HasSuffix(path, ".rdb"):
-		s, err := rdb.Check(f, nil)
+		s, err := rdb.Checker{Extensions: rdb.WellFormed}.Check(f)
 		if err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}

@@ -106,7 +106,7 @@ func (s *Spool) check(name string, m *Manifest) error {
 		return err
 	}
 	defer f.Close()
-	sum, err := rdb.Check(f, nil)
+	sum, err := rdb.Checker{Extensions: rdb.WellFormed}.Check(f)
 	if err != nil {
 		return fmt.Errorf("the snapshot cannot be read back: %w", err)
 	}

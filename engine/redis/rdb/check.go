@@ -45,6 +45,9 @@ type Checker struct {
 	Progress func(at int64)
 	Library  func(source string) error // an error ends the check
 	Twice    bool                      // a key that comes twice is an error, as for a start; it costs some 40 bytes a key
+
+	Extensions Extensions            // see Decoder
+	ModuleAux  func(f *Reader) error // see FileReader; the records that it takes are not counted
 }
 
 // ErrTwice is what a start says of a key that the file has had before.
@@ -52,7 +55,7 @@ var ErrTwice = errors.New("duplicate key")
 
 // Check is explained at the function.
 func (k Checker) Check(r io.Reader) (s Summary, err error) {
-	f := FileReader{From: r}
+	f := FileReader{From: r, ModuleAux: k.ModuleAux}
 	f.Odd = func(key, what string) {
 		if s.Odd++; s.Odd <= mostAux {
 			s.OddOnes = append(s.OddOnes, fmt.Sprintf("key %.200q: %s", key, what))
@@ -72,7 +75,7 @@ func (k Checker) Check(r io.Reader) (s Summary, err error) {
 		return k.Library(source)
 	}
 	f.Module = func(string) error { s.ModuleRecords++; return nil }
-	var d Decoder
+	d := Decoder{Extensions: k.Extensions}
 	databases := map[int]*seen{}
 	for err == nil {
 		var c *Chunk

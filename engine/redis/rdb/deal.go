@@ -9,12 +9,13 @@ import (
 )
 
 // Dealer writes files of which each has some keys of the files that it is given, as when data moves to another number of shards. Values are read in full and copied as they are;
-// functions go to every file.
+// functions go to every file, and so does the first auxiliary record of each module that stands before the keys.
 type Dealer struct {
 	place     func(*Record) (int, error)
 	to        []*dealt
 	version   int
 	libraries map[string]bool
+	modules   map[string]bool // whose auxiliary record has been written
 }
 
 // dealt is one of the files.
@@ -28,7 +29,7 @@ const dealtBytes = 64 << 10 // of each file in memory
 
 // NewDealer has place say to which of the files a key goes.
 func NewDealer(to []io.Writer, place func(*Record) (int, error)) *Dealer {
-	d := &Dealer{place: place, libraries: map[string]bool{}}
+	d := &Dealer{place: place, libraries: map[string]bool{}, modules: map[string]bool{}}
 	for _, w := range to {
 		one := &dealt{out: Summing{To: w}}
 		one.FullAt, one.Full = dealtBytes, one.full
@@ -59,7 +60,18 @@ func (d *Dealer) Deal(from io.Reader) error {
 		}
 		return err
 	}
-	var values Decoder
+	f.ModuleAux = func(aux *Reader) error {
+		err := d.begin(f.Version)
+		if err == nil && !aux.AfterKeys && !d.modules[aux.Module.Name] { // a record after the keys describes the keys of one file
+			d.modules[aux.Module.Name] = true
+			for _, w := range d.to {
+				w.Out = append(w.Out, opModule)
+				w.Raw(aux.r.b)
+			}
+		}
+		return err
+	}
+	values := Decoder{Extensions: WellFormed}
 	defer values.Close()
 	for {
 		c, err := f.Next()

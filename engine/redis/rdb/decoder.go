@@ -7,6 +7,9 @@ import "github.com/cachesrv/cachesrv/core/pack"
 // Decoder takes values apart, one at a time. It belongs to one goroutine; its zero value is ready. It keeps its scratch space, unless a
 // value made that large, so it is worth keeping.
 type Decoder struct {
+	// Extensions validates module values and arrays. If it is nil, they are refused.
+	Extensions Extensions
+
 	kind Kind
 	b    []byte // the value
 	n    int    // elements
@@ -18,6 +21,9 @@ type Decoder struct {
 	seen                seen
 	str                 streamDecoder
 	err                 error // of a sink
+
+	fields Reader // of a module value or an array
+	size   int64  // that Extensions has reported
 
 	mends  bool   // what servers write by mistake, and read again, is put right: for files, where one such value would keep all others away
 	mended string // what that was, "" nothing
@@ -39,7 +45,7 @@ func (d *Decoder) Open(kind Kind, b []byte) (n int, err error) {
 	case String:
 		r.text()
 	case Module:
-		checkModule(kind, r)
+		d.checkExtension(r)
 	case List:
 		d.checkList(r)
 	case Set:
@@ -51,7 +57,7 @@ func (d *Decoder) Open(kind Kind, b []byte) (n int, err error) {
 	case Stream:
 		d.checkStream(r)
 	}
-	if r.ok() && d.n == 0 && kind.Type() != String && kind.Type() != Stream {
+	if r.ok() && d.n == 0 && kind.Type() != String && kind.Type() != Stream && kind.Type() != Module {
 		r.fail(noElements)
 	}
 	if !r.ok() {
@@ -73,7 +79,7 @@ func (d *Decoder) Close() {
 			*b = nil
 		}
 	}
-	*d = Decoder{blob: d.blob, first: d.first, second: d.second, seen: d.seen, str: d.str, mends: d.mends}
+	*d = Decoder{Extensions: d.Extensions, blob: d.blob, first: d.first, second: d.second, seen: d.seen, str: d.str, mends: d.mends}
 	d.seen.reset()
 	d.str.reset()
 }
@@ -151,25 +157,4 @@ func (d *Decoder) walked(r *reader) error {
 		return &Corrupt{Kind: d.kind, At: r.at, What: r.what}
 	}
 	return err
-}
-
-// moduleLetters is what the names of modules are spelled with, six bits a letter.
-const moduleLetters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
-
-// checkModule refuses a value that only a module can read, by the module's name.
-func checkModule(kind Kind, r *reader) {
-	if kind == KindModule {
-		r.fail("module value in an obsolete format")
-		return
-	}
-	r.fail("a value of the module type " + moduleName(r.length()) + ", which is not supported")
-}
-
-// moduleName spells the name that is in the number of a module's type.
-func moduleName(id uint64) string {
-	var name [9]byte
-	for i := range name {
-		name[i] = moduleLetters[id>>(10+6*(len(name)-1-i))&63]
-	}
-	return string(name[:])
 }

@@ -5,6 +5,7 @@ package rdb
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"strconv"
@@ -25,6 +26,10 @@ type FileReader struct {
 	Library func(source string) error
 	Sizes   func(db, keys, expiring uint64) error // as the file announces them, which nobody has checked
 	Module  func(name string) error               // something that a module keeps beside keys; it is skipped
+
+	// ModuleAux reads an auxiliary record of a module; f is valid during the call. If it is nil or returns
+	// ErrUnsupported, the record goes to Module.
+	ModuleAux func(f *Reader) error
 
 	// Odd is told of a key that servers write by mistake and read again: without elements, which is left out, or a stream that miscounts, which is put right. Whoever takes a
 	// chunk apart calls it. It may be nil.
@@ -181,10 +186,7 @@ func (f *FileReader) record(r *reader) error {
 	case opLibrary:
 		return f.library(r)
 	case opModule:
-		name := r.skipModule()
-		if r.ok() && f.Module != nil {
-			return f.Module(name)
-		}
+		return f.moduleAux(r)
 	case opAux:
 		return f.aux(r)
 	case opResize:
@@ -198,6 +200,30 @@ func (f *FileReader) record(r *reader) error {
 		f.end(r)
 	}
 	return nil
+}
+
+func (f *FileReader) moduleAux(r *reader) error {
+	from := r.at
+	name := r.skipModule()
+	if !r.ok() {
+		return nil
+	}
+	if f.ModuleAux != nil {
+		fields := Reader{Kind: KindModule2, r: reader{b: r.b[from:r.at]}, scratch: new([]byte)}
+		fields.Module = moduleTypeOf(fields.r.length())
+		fields.AfterKeys = fields.Uint() == auxAfterKeys
+		err := f.ModuleAux(&fields)
+		if err == nil {
+			return nil
+		}
+		if !errors.Is(err, ErrUnsupported) {
+			return &Damage{At: f.at + int64(from+fields.r.at), What: "invalid auxiliary data of the module type " + name + ": " + err.Error()}
+		}
+	}
+	if f.Module == nil {
+		return nil
+	}
+	return f.Module(name)
 }
 
 func (f *FileReader) aux(r *reader) error {

@@ -36,6 +36,7 @@ const (
 	KindHashPackTTL   Kind = 25
 	KindStream4       Kind = 26 // and which messages producers have sent already (Redis 8.6)
 	KindStream5       Kind = 27 // and what consumers have given back (Redis 8.8)
+	KindArray         Kind = 28 // a sparse array (Redis 8.8); like a module value, it is read by Decoder.Extensions
 
 	// Valkey 9 has its own kinds from 22 on. This one gets a number that no file uses.
 	KindHashValkey  Kind = 160 // texts in pairs, each with an expiry in Unix ms, -1 for none
@@ -83,7 +84,7 @@ var kinds = [...]struct {
 	KindStream: {Stream, tree, 9}, KindHashListpack: {Hash, listpack, 10}, KindZsetListpack: {SortedSet, listpack, 10},
 	KindQuicklist2: {List, nodes, 10}, KindStream2: {Stream, tree, 10}, KindSetListpack: {Set, listpack, 11}, KindStream3: {Stream, tree, 11},
 	KindHashTTLEarly: {Hash, texts, 12}, KindHashPackEarly: {Hash, listpack, 12}, KindHashTTL: {Hash, texts, 12}, KindHashPackTTL: {Hash, listpack, 12},
-	KindStream4: {Stream, tree, 13}, KindStream5: {Stream, tree, 14}, KindHashValkey: {Hash, texts, Valkey},
+	KindStream4: {Stream, tree, 13}, KindStream5: {Stream, tree, 14}, KindArray: {Module, texts, 14}, KindHashValkey: {Hash, texts, Valkey},
 }
 
 // kindIn is the kind that a number stands for in a file or payload, 255 for one that is not known there. Up to Valkey they are Redis's.
@@ -91,7 +92,7 @@ func kindIn(version int, number byte) Kind {
 	switch {
 	case version < Valkey && Kind(number) == KindHashValkey:
 		return 255
-	case version < Valkey || Kind(number) < valkeyHashTimed:
+	case version < Valkey || Kind(number) < valkeyHashTimed || Kind(number) == KindArray: // Valkey has no arrays, but we write them in its version too
 		return Kind(number)
 	case Kind(number) == valkeyHashTimed:
 		return KindHashValkey

@@ -7,6 +7,8 @@ func (r *reader) skip(kind Kind) {
 	switch {
 	case kind.Type() == None:
 		r.fail("unknown record type")
+	case kind == KindArray:
+		r.skipArray()
 	case kind.Type() == Module:
 		if kind == KindModule {
 			r.fail("module value in an obsolete format")
@@ -137,6 +139,33 @@ func (r *reader) skipGroup(kind Kind) {
 	if kind == KindStream5 {
 		for n := r.length(); n > 0 && r.ok(); n-- {
 			r.raw(16)
+		}
+	}
+}
+
+// How an element of an array is stored.
+const (
+	arrayText   = 0
+	arrayInt    = 1
+	arrayDouble = 2
+	arraySmall  = 3 // also a text
+)
+
+// skipArray passes over the count, the optional index of the last insertion, and each element's index, tag and value.
+func (r *reader) skipArray() {
+	n := r.length()
+	if r.length() != 0 {
+		r.length()
+	}
+	for ; n > 0 && r.ok(); n-- {
+		r.length()
+		switch r.length() {
+		case arrayText, arraySmall:
+			r.skipText()
+		case arrayInt, arrayDouble:
+			r.raw(8)
+		default:
+			r.fail("unknown element type in an array")
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
 // Digest is a sum of SHA-1 hashes. What is added is without order, what is mixed in is with.
@@ -37,8 +38,24 @@ func (d *Digest) MixNumber(n uint32) {
 func (c *Context) MixItem(d *Digest, it core.Item) {
 	t := c.Server.Types.Of(it.Type())
 	d.MixNumber(t.Number)
-	t.Digest(c, d, it)
+	if t.Digest != nil {
+		t.Digest(c, d, it)
+	} else {
+		c.mixSaved(d, it)
+	}
 	if it.ExpireAt() != 0 {
 		d.Add([]byte("!!expire!!"))
 	}
+}
+
+// mixSaved mixes the serialized value, without holding all of it in memory.
+func (c *Context) mixSaved(d *Digest, it core.Item) {
+	sum := sha1.New()
+	w := rdb.Writer{FullAt: 64 << 10, Full: func(b []byte) []byte {
+		sum.Write(b)
+		return b[:0]
+	}}
+	c.WriteValue(&w, it)
+	w.Full(w.Out)
+	d.Mix(sum.Sum(nil))
 }

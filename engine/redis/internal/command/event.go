@@ -32,7 +32,7 @@ const (
 	classMiss
 	classOverwritten
 	classTypeChanged
-	_                     // arrays, a type that does not exist here
+	ClassArray
 	classSubkeyspace      // with the fields, by the key
 	classSubkeyevent      // by the event
 	classSubkeyspaceItem  // by key and field

@@ -1,14 +1,53 @@
-// Family: the commands and data types of one package.
+// Family: the commands, data types and state of one package.
 
 package command
 
+import (
+	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/rdb"
+)
+
 // Family is everything that a package of commands gives to the engine. Rows are filled in when a table is built, so
-// each call of a package's Family function returns new ones.
+// each call of a package's Family function returns new ones. All fields but Commands are optional.
 type Family struct {
 	Commands []*Row
 	Types    []*Type
 
-	// Start creates the family's state for one engine, before data is loaded and clients are served. It may be nil.
-	// After a warm restart the store already holds keys. Handlers get the state with StateOf.
+	// Category names an ACL category that all its commands are in. It is listed after the built-in ones. Families may
+	// share one.
+	Category string
+	// Module is what MODULE LIST and INFO report for the family. Families may share one.
+	Module Module
+
+	// Start creates the family's state for one engine, before data is loaded and clients are served. After a warm
+	// restart the store already holds keys. Handlers get the state with StateOf.
 	Start func(s *Server) (State, error)
+	// Aux persists and replicates that state.
+	Aux *Aux
+}
+
+// Module is the name and version of a Redis module whose commands a family implements.
+type Module struct {
+	Name    string
+	Version int // 80800 for 8.8.0
+}
+
+// Aux describes a family's auxiliary record, which holds state that belongs to no key. Snapshots, full syncs and the
+// memory file include it; slot migration does not.
+type Aux struct {
+	Module    string // the record's module type name
+	AfterKeys bool   // it stands after the keys, and is written without any lock; otherwise it must be small
+
+	// Save captures the state and returns a function that writes its fields, or nil if there is nothing to save. It
+	// must be quick, since a snapshot calls it with the store held exclusively. It is also called without that lock,
+	// for the snapshot after FLUSHALL, and after State.Close for the memory file.
+	Save func(s *Server) (write func(w *rdb.Writer), version int)
+	// Load validates a record and changes nothing; s is nil if a file is only being checked. It returns
+	// rdb.ErrUnsupported to skip the record with a warning. install is called once all keys of the snapshot are in
+	// place, with the store held exclusively by tx.
+	Load func(s *Server, f *rdb.Reader) (install func(tx *core.Tx), err error)
+	// Clear drops the state before a full sync or a reload replaces the dataset. tx holds the store exclusively.
+	Clear func(s *Server, tx *core.Tx)
+	// Commands recreate the state in an AOF that has no RDB preamble. The store is held exclusively.
+	Commands func(s *Server) [][][]byte
 }

@@ -42,7 +42,7 @@ func (c *Context) StoreValue(d *rdb.Decoder, expireAt int64, payload int) error 
 		}
 		return StoreError(err)
 	}
-	need := restoredEach * int64(d.Len())
+	need := restoredEach*int64(d.Len()) + d.Size()
 	if d.Type() == rdb.Stream {
 		need += 3 * int64(payload) // what is pending takes 41 bytes there
 	}

@@ -41,6 +41,18 @@ func AppendElem(out []byte, e pack.Elem) []byte {
 	return resp.AppendBulkInt(out, e.Num)
 }
 
+// Bool replies a boolean in RESP3, and 1 or 0 in RESP2.
+func (c *Context) Bool(v bool) {
+	switch {
+	case !c.V3:
+		c.Flag(v)
+	case v:
+		c.W.Out = append(c.W.Out, "#t\r\n"...)
+	default:
+		c.W.Out = append(c.W.Out, "#f\r\n"...)
+	}
+}
+
 // Flag replies 1 or 0.
 func (c *Context) Flag(v bool) {
 	if v {

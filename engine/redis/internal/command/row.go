@@ -37,8 +37,9 @@ type Row struct {
 	Full   string // "config|get"
 	Called string // what clients call it, "" if they cannot
 	Parent *Row
-	ID     int // index into the statistics
-	Single int // position of the only key, 0 if there is not exactly one
+	Module string // of its family, if that has one
+	ID     int    // index into the statistics
+	Single int    // position of the only key, 0 if there is not exactly one
 	ArgDoc []syntax.Argument
 }
 
@@ -96,7 +97,7 @@ var FlagNames = []struct {
 }
 
 // Category is a set of ACL categories.
-type Category uint32
+type Category uint64
 
 const (
 	CatKeyspace Category = 1 << iota
@@ -122,11 +123,14 @@ const (
 	catPubSub
 )
 
-// CatNames is in the order in which COMMAND lists them.
-var CatNames = []struct {
+// CatName is one category and its name.
+type CatName struct {
 	Cat  Category
 	Name string
-}{
+}
+
+// CatNames has the built-in categories, in the order in which COMMAND lists them.
+var CatNames = []CatName{
 	{CatKeyspace, "keyspace"}, {catRead, "read"}, {catWrite, "write"}, {CatSet, "set"}, {CatSortedSet, "sortedset"}, {CatList, "list"},
 	{CatHash, "hash"}, {CatString, "string"}, {CatBitmap, "bitmap"}, {CatHyperLogLog, "hyperloglog"}, {CatGeo, "geo"}, {CatStream, "stream"}, {catPubSub, "pubsub"},
 	{CatAdmin, "admin"}, {catFast, "fast"}, {catSlow, "slow"}, {catBlocking, "blocking"}, {CatDangerous, "dangerous"}, {CatConnection, "connection"},

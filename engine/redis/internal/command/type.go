@@ -4,45 +4,97 @@ package command
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 	"github.com/cachesrv/cachesrv/engine/redis/value"
 )
 
-// Type is everything that generic code needs to know about a data type. Functions that get an item may read it, and
-// nothing else: a snapshot calls them for large items without the shard's lock, while writers of that key wait.
+// Type is everything that generic code needs to know about a data type.
+//
+// A value lives in the arena in one of two ways. A flat value is the bytes of its item, changed with Tx.Patch and
+// Tx.Resize. A body spans several blocks whose root is in the item, and is changed with Tx.Edit. Either way the store
+// accounts for, copies, frees, evicts and compacts it.
+//
+// Save, Digest and Pieces may read their item and nothing else. A snapshot calls them for large items without the
+// shard's lock, while writers of that key wait.
 type Type struct {
-	ID        core.Type // stored in item headers and memory files, so it never changes
-	Name      string    // the reply of TYPE
-	Number    uint32    // Redis's number for the type, which digests include
-	Encodings [4]string // the reply of OBJECT ENCODING, by core.Enc
-	Stored    rdb.Type  // the serialized values that Load reads
+	ID        core.Type      // stored in item headers and memory files, so it never changes
+	Name      string         // the reply of TYPE
+	Encodings [4]string      // the reply of OBJECT ENCODING, by core.Enc
+	Body      core.Structure // frees, copies and compacts bodies; zero if values are flat, and for built-in types
 
-	// Save serializes the value, beginning with its kind.
+	// The serialized values that Load reads. A built-in type sets Stored, any other Modules or Kinds.
+	Stored  rdb.Type
+	Modules []string   // module type names
+	Kinds   []rdb.Kind // kinds without a module ID
+
+	// Save serializes the value, beginning with its kind. It must write the same bytes for the same item.
 	Save func(c *Context, w *rdb.Writer, it core.Item)
-	// Load creates key k of c.DB, which is locked and absent, from the validated value in d. Strings have none.
+	// Check validates an untrusted value of Modules or Kinds, on any goroutine and before anything is changed. It
+	// returns an upper bound of the bytes that Load will store. Package rdb validates the built-in types.
+	Check func(f *rdb.Reader) (size int64, err error)
+	// Load creates key k of c.DB, which is locked and absent, from the validated value in d. The caller sets the TTL,
+	// and deletes the key after an error. Strings have no Load.
 	Load func(c *Context, d *rdb.Decoder, k core.Key) error
-	// Packed reports whether a value that arrives in packed form, n bytes long, can be stored as it is. It may be nil.
+
+	// The rest is optional.
+
+	// NameOf overrides Name for a type whose values come from several modules. It returns one of Modules.
+	NameOf func(it core.Item) string
+	// Packed reports whether a value that arrives in packed form, n bytes long, can be stored as it is.
 	Packed func(lim *value.Limits, d *rdb.Decoder, n int) (enc core.Enc, ok bool)
-	// Digest mixes the value into d.
+	// Digest mixes the value into d, after Number, which is Redis's number for the type. The default mixes what Save
+	// writes, so it is not enough if equal values can be serialized differently.
 	Digest func(c *Context, d *Digest, it core.Item)
+	Number uint32
+	// Size is the memory that the value holds outside its item and body, for MEMORY USAGE.
+	Size func(c *Context, it core.Item) int64
 	// Pieces writes a large value as several commands, so that the target of a slot migration is never busy with one
-	// for long. If it is nil, the value travels in one RESTORE.
+	// for long. By default the value travels in one RESTORE, as it does in an AOF rewrite.
 	Pieces func(c *Context, p *Pieces, it core.Item)
-	// Copied is called after COPY has created key k. It may be nil.
+	// Copied is called after COPY has created key k.
 	Copied func(c *Context, db int, k core.Key)
+}
+
+func (t *Type) builtIn() bool { return int(t.ID) < core.Types }
+
+// problem says why a descriptor cannot work, or "".
+func (t *Type) problem() string {
+	switch {
+	case t.ID >= core.MaxTypes:
+		return "its number does not fit into an item header"
+	case t.Name == "" || t.Save == nil || t.ID != core.String && (t.Load == nil || t.Encodings[0] == ""):
+		return "it needs Name, Encodings, Save and Load"
+	case t.builtIn() != (t.Stored != rdb.None) || t.Stored >= rdb.Module:
+		return "Stored is for the built-in types, and their numbers are taken"
+	case !t.builtIn() && (t.Check == nil || len(t.Modules)+len(t.Kinds) == 0):
+		return "it needs Check, and Modules or Kinds"
+	case slices.ContainsFunc(t.Modules, func(name string) bool { return !rdb.ModuleType{Name: name}.Valid() }):
+		return "a module type name is invalid"
+	case slices.ContainsFunc(t.Kinds, func(k rdb.Kind) bool { return k.Type() != rdb.Module || k <= rdb.KindModule2 }):
+		return "package rdb does not pass one of its kinds on"
+	}
+	return ""
 }
 
 // Types are the data types of an engine. They do not change once they are collected.
 type Types struct {
-	byID     [16]*Type // an item header has four bits for the type
+	byID     [core.MaxTypes]*Type
 	byStored [rdb.Module]*Type
+	byFormat map[format]*Type
+}
+
+// format identifies the serialized values of a type that is not built in.
+type format struct {
+	kind   rdb.Kind
+	module string
 }
 
 // NewTypes collects the types of the families. It panics if a descriptor is incomplete or conflicts with another.
 func NewTypes(families []Family) *Types {
-	ts := &Types{}
+	ts := &Types{byFormat: map[format]*Type{}}
 	for _, f := range families {
 		for _, t := range f.Types {
 			ts.add(t)
@@ -52,15 +104,37 @@ func NewTypes(families []Family) *Types {
 }
 
 func (ts *Types) add(t *Type) {
-	switch {
-	case int(t.ID) >= len(ts.byID):
-		panic("command: type number out of range: " + t.Name)
-	case ts.byID[t.ID] != nil:
-		panic("command: types " + ts.byID[t.ID].Name + " and " + t.Name + " have the same number")
-	case t.Name == "" || t.Save == nil || t.ID != core.String && (t.Load == nil || t.Encodings[0] == ""):
-		panic("command: incomplete type: " + t.Name)
+	if problem := t.problem(); problem != "" {
+		panic("command: type " + t.Name + ": " + problem)
 	}
-	ts.byID[t.ID], ts.byStored[t.Stored] = t, t
+	claim := func(place *Type, what string) *Type {
+		if place != nil {
+			panic("command: types " + place.Name + " and " + t.Name + " have the same " + what)
+		}
+		return t
+	}
+	ts.byID[t.ID] = claim(ts.byID[t.ID], "number")
+	if t.builtIn() {
+		ts.byStored[t.Stored] = claim(ts.byStored[t.Stored], "RDB type")
+	}
+	for _, name := range t.Modules {
+		f := format{rdb.KindModule2, name}
+		ts.byFormat[f] = claim(ts.byFormat[f], "module type")
+	}
+	for _, kind := range t.Kinds {
+		f := format{kind: kind}
+		ts.byFormat[f] = claim(ts.byFormat[f], "RDB kind")
+	}
+}
+
+// Define makes the types known to a store, before it is used. It fails if the store's memory file has other types.
+func (ts *Types) Define(store *core.Store) error {
+	for _, t := range ts.All() {
+		if !t.builtIn() {
+			store.DefineType(t.ID, t.Body)
+		}
+	}
+	return store.CheckTypes()
 }
 
 // All lists the types by number.
@@ -72,12 +146,40 @@ func (ts *Types) All() []*Type {
 func (ts *Types) Of(id core.Type) *Type { return ts.byID[id] }
 
 // Name is the reply of TYPE for an item.
-func (ts *Types) Name(it core.Item) string { return ts.byID[it.Type()].Name }
+func (ts *Types) Name(it core.Item) string {
+	t := ts.byID[it.Type()]
+	if t.NameOf != nil {
+		return t.NameOf(it)
+	}
+	return t.Name
+}
 
 // Named reports whether TYPE can reply name, in any case.
 func (ts *Types) Named(name []byte) bool {
-	return slices.ContainsFunc(ts.All(), func(t *Type) bool { return EqualFold(name, t.Name) })
+	same := func(s string) bool { return SameName(name, s) }
+	return slices.ContainsFunc(ts.All(), func(t *Type) bool {
+		return same(t.Name) || t.NameOf != nil && slices.ContainsFunc(t.Modules, same)
+	})
 }
 
-// Reading returns the type that loads the value in d.
-func (ts *Types) Reading(d *rdb.Decoder) *Type { return ts.byStored[d.Type()] }
+// SameName compares an argument with the name of a type or module. Unlike EqualFold, it allows capitals in name.
+func SameName(arg []byte, name string) bool {
+	return len(arg) == len(name) && strings.EqualFold(string(arg), name)
+}
+
+// Check is the rdb.Extensions that validates the values of these types.
+func (ts *Types) Check(f *rdb.Reader) (size int64, err error) {
+	t := ts.byFormat[format{f.Kind, f.Module.Name}]
+	if t == nil {
+		return 0, rdb.ErrUnsupported
+	}
+	return t.Check(f)
+}
+
+// Reading returns the type that loads the value in d, which was opened with Check.
+func (ts *Types) Reading(d *rdb.Decoder) *Type {
+	if d.Type() != rdb.Module {
+		return ts.byStored[d.Type()]
+	}
+	return ts.byFormat[format{d.Kind(), d.Fields().Module.Name}]
+}

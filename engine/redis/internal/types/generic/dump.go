@@ -108,7 +108,11 @@ func cmdRESTORE(c *command.Context) error {
 		return command.ErrPayload
 	}
 	d := decoders.Get().(*rdb.Decoder)
+	if kind.Type() == rdb.Module {
+		d.Extensions = c.Server.Types.Check
+	}
 	defer func() {
+		d.Extensions = nil
 		d.Close()
 		decoders.Put(d)
 	}()

@@ -39,7 +39,7 @@ func (k *KeyScan) Option(s *command.Scanner) bool {
 // Visit takes a key that the walk has come to.
 func (k *KeyScan) Visit(it core.Item) {
 	k.Seen++
-	if k.Matches(it.Name()) && (k.Typ == nil || command.EqualFold(k.Typ, k.types.Name(it))) {
+	if k.Matches(it.Name()) && (k.Typ == nil || command.SameName(k.Typ, k.types.Name(it))) {
 		k.n++
 		k.names = resp.AppendBulk(k.names, it.Name())
 	}

@@ -1,0 +1,45 @@
+// Defined types: data types that the store's user adds to the built-in ones.
+
+package core
+
+import (
+	"fmt"
+	"math/bits"
+	"strconv"
+	"sync/atomic"
+)
+
+// MaxTypes is how many types an item header can tell apart. The numbers from Types on are for DefineType.
+const MaxTypes = 16
+
+// typeTable is what a store knows about types. Only used changes once the store is in use.
+type typeTable struct {
+	structures [MaxTypes]Structure
+	defined    uint32        // bit n: DefineType was called for type n
+	used       atomic.Uint32 // bit n: an item of defined type n has been stored, by this process or in the memory file
+}
+
+// DefineType adds a type before the store is used, and before Begin. bodies is the zero Structure if its items never
+// own blocks. The number is stored in memory files, so it must mean the same in every version.
+func (s *Store) DefineType(t Type, bodies Structure) {
+	if int(t) < Types || t >= MaxTypes {
+		panic("core: type number " + strconv.Itoa(int(t)) + " cannot be defined")
+	}
+	s.types.structures[t] = bodies
+	s.types.defined |= 1 << t
+}
+
+// CheckTypes reports a memory file that may hold items of a type that has not been defined. Such a store must not be
+// used, because it cannot free or move them.
+func (s *Store) CheckTypes() error {
+	if unknown := s.types.used.Load() &^ s.types.defined; unknown != 0 {
+		return fmt.Errorf("core: the memory file holds values of type number %d, which this version does not support", bits.TrailingZeros32(unknown))
+	}
+	return nil
+}
+
+func (tt *typeTable) use(t Type) {
+	if bit := tt.defined & (1 << t); tt.used.Load()&bit != bit {
+		tt.used.Or(bit)
+	}
+}
