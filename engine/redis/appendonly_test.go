@@ -49,7 +49,7 @@ func startLogged(t *testing.T, dir string, settings ...string) (*logged, error) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	e, err := New(store, l.set, hclog.NewNullLogger())
+	e, err := newEngine(store, l.set, hclog.NewNullLogger(), testFamilies(l.set))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -147,7 +147,7 @@ func TestEventBuffersGivenBack(t *testing.T) {
 }
 
 // changes is for every command that writes a request that changes something, behind those that prepare it; the watched keys are a to e.
-var changes = map[string]string{
+var changes = withFamilyChanges(map[string]string{
 	"append": "APPEND a x", "bitfield": "BITFIELD a SET u8 0 1", "bitop": "SET b x; BITOP NOT a b", "blmove": "RPUSH b x; BLMOVE b a LEFT LEFT 0",
 	"blmpop": "RPUSH a x; BLMPOP 0 1 a LEFT", "blpop": "RPUSH a x; BLPOP a 0", "brpop": "RPUSH a x; BRPOP a 0", "brpoplpush": "RPUSH b x; BRPOPLPUSH b a 0",
 	"bzmpop": "ZADD a 1 m; BZMPOP 0 1 a MIN", "bzpopmax": "ZADD a 1 m; BZPOPMAX a 0", "bzpopmin": "ZADD a 1 m; BZPOPMIN a 0",
@@ -173,7 +173,7 @@ var changes = map[string]string{
 	"zremrangebyscore": "ZADD a 1 m; ZREMRANGEBYSCORE a 0 9", "zunionstore": "ZADD b 1 m; ZUNIONSTORE a 1 b",
 	"xgroup|create": "XGROUP CREATE a g 0 MKSTREAM", "pfcount": "PFADD a x; PFCOUNT a",
 	"flushall": "SET a x; FLUSHALL", "flushdb": "SET a x; FLUSHDB", "swapdb": "SET a x; SWAPDB 0 1",
-}
+})
 
 // quietChanges are the commands that write and that no observer of a key hears of, as in the original: of a stream's groups only events tell.
 var quietChanges = map[string]string{

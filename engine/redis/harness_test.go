@@ -33,6 +33,9 @@ type rig struct {
 	e     *Engine
 }
 
+// testFamilies are the families of the rigs' engines. Only sequential tests may replace them, with useFamilies.
+var testFamilies = familiesFor
+
 func newRig(t testing.TB, o core.Options) *rig {
 	t.Helper()
 	r := &rig{t: t, set: config.Defaults(config.Redis)}
@@ -55,7 +58,7 @@ func newRig(t testing.TB, o core.Options) *rig {
 		}
 		store.Close()
 	})
-	e, err := New(store, r.set, hclog.NewNullLogger())
+	e, err := newEngine(store, r.set, hclog.NewNullLogger(), testFamilies(r.set))
 	if err != nil {
 		t.Fatal(err)
 	}
