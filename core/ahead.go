@@ -4,8 +4,6 @@ package core
 
 import (
 	"github.com/cachesrv/cachesrv/core/arena"
-	"github.com/cachesrv/cachesrv/core/dict"
-	"github.com/cachesrv/cachesrv/core/sorted"
 	"github.com/cachesrv/cachesrv/core/table"
 )
 
@@ -107,13 +105,8 @@ func (t *Tx) aheadWithin(db int, want []Wanted) {
 	if !it.Ok() || !it.Owns() {
 		return
 	}
-	var tab table.Table
-	switch it.Type() {
-	case Set, Hash:
-		tab = dict.Names(t.s.mem, it.Value())
-	case SortedSet:
-		tab = sorted.Names(t.s.mem, it.Value())
-	default:
+	tab, ok := t.memberTable(it)
+	if !ok {
 		return
 	}
 	var f fetch

@@ -69,6 +69,7 @@ func (s *Store) tryLock(i int) bool {
 	if sh.mu.TryLock() {
 		return true
 	}
+	sh.noteWait()
 	for spins, pause := 0, shortestNap; ; spins++ {
 		if s.holds.n.Load() > 0 && s.holds.mark[i].Load() {
 			return false

@@ -192,7 +192,11 @@ func (sh shape) writeHead(b []byte, v *Value) {
 func (sh shape) fill(b, name, value []byte) {
 	at := sh.valueAt()
 	if len(value) > 0 && &value[0] != &b[at] {
-		copy(b[at:], value)
+		if len(value) < streamFrom {
+			copy(b[at:], value)
+		} else {
+			copyValue(b[at:], value)
+		}
 	}
 	clear(b[at+len(value):])
 	copy(b[sh.nameAt():], name)

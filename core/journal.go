@@ -64,6 +64,9 @@ func (t *Tx) Recorded() bool {
 	return was
 }
 
+// HasRecorded is Recorded without resetting the answer.
+func (t *Tx) HasRecorded() bool { return t.recorded }
+
 // group is what BeginGroup collects: copies of words in chunks that do not move, and neither do the lists of words.
 type group struct {
 	open    bool

@@ -16,7 +16,9 @@ type shard struct {
 	mu        sync.Mutex
 	spaces    []*keyspace // by position (database.at), nil until the first item; only as long as needed
 	observers *observers  // nil without any
-	_         [24]byte    // a shard is a cache line
+
+	contended atomic.Int32 // see Tx.Uncontended; not guarded by mu
+	_         [20]byte     // a shard is a cache line
 }
 
 // Who finds a shard locked looks again for some µs: the holder is nearly through, or another thread has taken its processor. That may be the one which waits, as when a
@@ -30,6 +32,10 @@ const (
 // lock takes the shard's mutex for a worker. A goroutine that sleeps on a mutex needs several threads to be scheduled until it runs again, which
 // takes ms on a busy machine, and a loop has all its connections waiting behind it; so it naps for a while first.
 func (sh *shard) lock() {
+	if sh.mu.TryLock() {
+		return
+	}
+	sh.noteWait()
 	for range lockSpins {
 		if sh.mu.TryLock() {
 			return

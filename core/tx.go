@@ -3,6 +3,7 @@
 package core
 
 import (
+	"math/bits"
 	"slices"
 
 	"github.com/puzpuzpuz/xsync/v3"
@@ -37,6 +38,8 @@ type Tx struct {
 	all   bool    // LockAll
 	alone bool    // inside Exclusive
 	long  bool    // HoldLong
+
+	marks []uint64 // scratch of collectMany: one bit per shard, all zero between calls
 
 	ready   []*line // of keys that have changed: to be served
 	served  int     // so many of them have been
@@ -200,11 +203,35 @@ func (t *Tx) Lock(keys []Key) {
 
 // collect puts the positions of the keys' shards into held, ascending, each once.
 func (t *Tx) collect(keys []Key) {
+	if len(keys) >= bitmapFrom {
+		t.collectMany(keys)
+		return
+	}
 	for _, k := range keys {
 		t.held = append(t.held, int32(k.Hash>>t.s.shift))
 	}
 	slices.Sort(t.held)
 	t.held = slices.Compact(t.held)
+}
+
+// bitmapFrom is the number of keys from which marking their shards in a bitmap is faster than sorting them.
+const bitmapFrom = 6
+
+// collectMany is collect without comparisons, whose outcomes the CPU cannot predict.
+func (t *Tx) collectMany(keys []Key) {
+	if t.marks == nil {
+		t.marks = make([]uint64, (len(t.s.shards)+63)/64)
+	}
+	for _, k := range keys {
+		i := k.Hash >> t.s.shift
+		t.marks[i/64] |= 1 << (i % 64)
+	}
+	for i, word := range t.marks {
+		for ; word != 0; word &= word - 1 {
+			t.held = append(t.held, int32(i*64+bits.TrailingZeros64(word)))
+		}
+	}
+	clear(t.marks)
 }
 
 // LockAll locks every shard.
