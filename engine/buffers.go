@@ -2,11 +2,20 @@
 
 package engine
 
+import "github.com/cachesrv/cachesrv/engine/internal/buffer"
+
 const (
 	keepFirst = 512       // smallest buffer for an unfinished request
 	growFirst = 16 << 10  // first size of a buffer that a big request is read into directly
 	readChunk = 256 << 10 // most that one read asks for
 	stealFrom = 32 << 10  // unsent output from this size on takes the worker's buffer along instead of being copied
+)
+
+// The buffer for a request of known length. Doubling alone would copy most of a value that arrives in pieces once more.
+const (
+	eagerFactor = 8       // it has up to so many times the bytes received,
+	eagerMax    = 2 << 20 // until it is so long; from there on it doubles
+	wantSlack   = 1 << 10 // room for the arguments behind a large one
 )
 
 // keep stores the unparsed rest of the input, which lies in c.in or in a thread's buffer, and forgets the buffer when
@@ -28,20 +37,28 @@ func (c *Conn) keep(rest []byte) {
 	}
 	size := max(len(rest), keepFirst)
 	if cap(c.in) < len(rest) || cap(c.in) > 4*max(size, c.want) {
-		c.setIn(append(make([]byte, 0, roundUp(size)), rest...))
+		if c.want > len(rest) && len(rest) >= buffer.MinSize {
+			size = max(size, min(c.inputSize(len(rest)), areaFrom))
+		}
+		c.setIn(append(c.srv.pool.Get(roundUp(size)), rest...))
 		return
 	}
 	c.setIn(append(c.in[:0], rest...)) // overlapping is fine: append moves
 }
 
-// room makes c.in ready to be read into and returns the free part. The buffer doubles with what arrived; want only stops it from
-// growing past what is known to be needed. A long one goes on in an area, which grows by itself.
+// inputSize is the capacity for a buffer that holds have bytes of input. It is a multiple of what has arrived, so an
+// announced length alone takes no memory. A known length only shortens the way there, and stops the growth.
+func (c *Conn) inputSize(have int) int {
+	if c.want < have+have/4 { // unknown, or just the next of many arguments
+		return 2 * have
+	}
+	return min(c.want+wantSlack, max(2*have, min(eagerFactor*have, eagerMax)))
+}
+
+// room makes c.in ready to be read into and returns the free part. A long buffer goes on in an area, which grows by itself.
 func (c *Conn) room() []byte {
 	if len(c.in) == cap(c.in) {
-		size := max(2*len(c.in), growFirst)
-		if c.want > len(c.in) && c.want < size {
-			size = c.want
-		}
+		size := max(c.inputSize(len(c.in)), growFirst)
 		var to []byte
 		if size > areaFrom && c.inArea == nil {
 			if a := newArea(0); a != nil {
@@ -50,15 +67,21 @@ func (c *Conn) room() []byte {
 			}
 		}
 		if to == nil {
-			to = append(make([]byte, 0, size), c.in...)
+			to = append(c.srv.pool.Get(size), c.in...)
 		}
 		c.setIn(to)
 	}
-	return c.in[len(c.in):min(cap(c.in), len(c.in)+readChunk)]
+	end := len(c.in) + readChunk
+	if c.want >= len(c.in)+growFirst { // stop behind this request: the start of the next one would have to be moved
+		end = min(c.want+wantSlack, len(c.in)+eagerMax)
+	}
+	return c.in[len(c.in):min(cap(c.in), end)]
 }
 
-// setIn replaces the input buffer and accounts for its size.
+// setIn replaces the input buffer and accounts for its size. The old buffer is reused, so no slice of it may be read
+// afterwards.
 func (c *Conn) setIn(b []byte) {
+	reused := !c.inArea.has(c.in) && c.srv.recycle(c.in, b)
 	held := int64(cap(b))
 	if c.inArea != nil {
 		if c.inArea.has(b) {
@@ -69,18 +92,36 @@ func (c *Conn) setIn(b []byte) {
 		}
 	}
 	if d := held - c.queryCap.Load(); d != 0 {
-		c.srv.addBuffers(d)
+		c.srv.resized(d, reused)
 		c.queryCap.Store(held)
 	}
 	c.in = b
 	c.queryLen.Store(int64(len(b)))
 }
 
+// recycle returns a heap buffer to the pool unless its successor is a slice of it, and reports whether the pool kept it.
+func (s *Server) recycle(old, next []byte) bool {
+	if cap(old) < buffer.MinSize || cap(next) > 0 && &old[:cap(old)][cap(old)-1] == &next[:cap(next)][cap(next)-1] {
+		return false
+	}
+	return s.pool.Put(old)
+}
+
+// resized accounts for a connection buffer that grew by n bytes. reused: the old one went to the pool, and is no garbage.
+func (s *Server) resized(n int64, reused bool) {
+	if reused {
+		s.countBuffers(n)
+	} else {
+		s.addBuffers(n)
+	}
+}
+
 // pending is what waits to be sent.
 func (c *Conn) pending() int { return len(c.out) - c.sent }
 
-// stash keeps unsent output. Large output takes the worker's buffer over, and the worker gets a new one.
+// stash keeps the worker's unsent output, except for its first from bytes. Large output takes the worker's buffer over, and the worker gets a new one.
 func (c *Conn) stash(w *Worker, from int) {
+	from += w.sent
 	rest := w.Out[from:]
 	switch {
 	case len(rest) == 0:
@@ -112,6 +153,9 @@ func (c *Conn) append(rest []byte) {
 	case c.sent > len(b)/2: // what is gone already makes room
 		b, c.sent = append(b[:0], b[c.sent:]...), 0
 	}
+	if need := len(b) - c.sent + len(rest); c.stream == nil && need >= buffer.MinSize && len(rest) > cap(b)-len(b) {
+		b, c.sent = append(c.srv.pool.Get(need+(len(b)-c.sent)/2), b[c.sent:]...), 0
+	}
 	c.setOut(append(b, rest...), c.sent)
 }
 
@@ -120,6 +164,7 @@ func (c *Conn) setOut(b []byte, sent int) {
 	if sent == len(b) {
 		b, sent = nil, 0
 	}
+	reused := c.stream == nil && !c.outArea.has(c.out) && c.srv.recycle(c.out, b) // a stream's writer is still using the old one
 	held := int64(cap(b))
 	if c.outArea != nil {
 		if c.outArea.has(b) {
@@ -130,7 +175,7 @@ func (c *Conn) setOut(b []byte, sent int) {
 		}
 	}
 	if d := held - c.outHeld; d != 0 {
-		c.srv.addBuffers(d)
+		c.srv.resized(d, reused)
 		c.outHeld = held
 	}
 	c.out, c.sent = b, sent
@@ -149,7 +194,7 @@ func (c *Conn) drop() {
 
 // roundUp rounds a small size to a power of two, a large one to 4 KB.
 func roundUp(n int) int {
-	if n > 32<<10 {
+	if n > buffer.MinSize {
 		return (n + 4095) &^ 4095
 	}
 	size := keepFirst

@@ -74,6 +74,7 @@ type Conn struct {
 	peer    netip.AddrPort
 
 	sent      int
+	expected  int   // length of the last large request, while the next one is likely to be as long; else 0
 	inArea    *area // where in lies if it is long, else nil; outArea likewise
 	outArea   *area
 	outHeld   int64   // bytes accounted for out

@@ -23,7 +23,8 @@
 //
 // Who owns bytes. Input given to Feed lies in the thread's read buffer or, if a request was left unfinished, in Conn.in;
 // it is the session's until Feed returns. Replies lie in Worker.Out until flush; what the kernel does not take moves to
-// Conn.out. A connection with neither keeps no buffer.
+// Conn.out. A connection with neither keeps no buffer. Large buffers come from Server.pool and return there when setIn or setOut replaces them, so
+// a slice of the old one must not be read afterwards. A large value at the end of a reply may be sent while the session runs (Conn.FinishReply).
 //
 // # Loops
 //

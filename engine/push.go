@@ -7,7 +7,8 @@ import "sync/atomic"
 // Message is bytes for any number of connections, which share them. They must never change.
 type Message struct {
 	bytes   []byte
-	holders atomic.Int32 // connections that it waits for
+	holders atomic.Int32 // connections that it waits for, and the caller of Compose
+	pooled  *Server      // whose pool gets bytes when there are no holders left; nil: the garbage collector
 }
 
 // NewMessage makes a message of b, which it keeps.
@@ -25,7 +26,7 @@ func (m *Message) hold(s *Server) {
 
 func (m *Message) letGo(s *Server) {
 	if m.holders.Add(-1) == 0 {
-		s.addBuffers(-int64(len(m.bytes)))
+		s.resized(-int64(len(m.bytes)), m.pooled != nil && m.pooled.pool.Put(m.bytes))
 	}
 }
 

@@ -131,18 +131,27 @@ func (t *thread) unseal(l *loop, c *Conn, room []byte) (n int, more bool, err er
 	if t.records == nil {
 		t.records = make([]byte, readBuffer)
 	}
-	k, e := recv(c.fd, t.records)
-	l.reads++
-	switch {
-	case again(e):
-		return 0, false, nil
-	case e != 0:
-		return 0, false, e
-	case k == 0:
-		s.Ended()
+	for {
+		k, e := recv(c.fd, t.records)
+		l.reads++
+		switch {
+		case again(e):
+			return n, n > 0 && c.eof, nil
+		case e != 0 && n > 0:
+			return n, true, nil // the next read finds the connection closed
+		case e != 0:
+			return 0, false, e
+		case k == 0:
+			s.Ended()
+		}
+		opened, err := s.Open(room[n:], t.records[:k])
+		if n += opened; n > 0 && err != nil {
+			return n, true, nil // the session reports it again
+		}
+		if k < len(t.records) || s.Holds() || opened == 0 || len(room) <= readBuffer || n == len(room) { // else a large request goes on
+			return n, k == len(t.records) || k == 0 || c.eof || s.Holds(), err
+		}
 	}
-	n, err = s.Open(room, t.records[:k])
-	return n, k == len(t.records) || k == 0 || c.eof || s.Holds(), err
 }
 
 // sendSealed is sendAll for TLS. Bytes count as sent when all records up to theirs are: so c.out is there as long as any are left.

@@ -17,6 +17,7 @@ import (
 	"github.com/puzpuzpuz/xsync/v3"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/internal/buffer"
 )
 
 // Server listens, accepts and runs the loops of one engine over one store.
@@ -41,6 +42,7 @@ type Server struct {
 	tally   tally
 	boxes   sync.Pool // of *postbox
 	trim    trimmer
+	pool    buffer.Pool // large buffers that no connection is using
 	shakes  handshakes
 	greets  atomic.Pointer[greeting] // of TCP addresses without certificates of their own; nil: no TLS
 	gate    atomic.Pointer[Gate]     // nil: no reply waits for anything
@@ -96,6 +98,7 @@ func NewServer(store *core.Store, e Engine, o Options) (*Server, error) {
 	}
 	s.boxes.New = func() any { return new(postbox) }
 	s.trim.log, s.trim.done, s.trim.wait, s.trim.collect = s.log, s.done, trimWait, debug.FreeOSMemory
+	s.pool.Released = s.trim.dropped
 	s.shakes.init(s)
 	s.limits.Store(&limitSet{settled: ForAll(o.Limits), before: o.Unsettled})
 	s.idleTimeout.Store(int64(o.IdleTimeout))

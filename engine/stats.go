@@ -35,8 +35,13 @@ type tally struct {
 
 // addBuffers accounts for connection buffers, dropped ones with n below 0; they count against the store's limit too.
 func (s *Server) addBuffers(n int64) {
-	s.tally.buffers.Add(n)
+	s.countBuffers(n)
 	s.trim.dropped(-n)
+}
+
+// countBuffers is addBuffers for memory that is reused rather than dropped.
+func (s *Server) countBuffers(n int64) {
+	s.tally.buffers.Add(n)
 	if s.store != nil {
 		s.store.AddForeign(n)
 	}

@@ -38,6 +38,10 @@ func (t *trimmer) dropped(n int64) {
 	}
 }
 
+// Dropped reports n bytes of buffers that an engine has left to the garbage collector, so that their memory is
+// returned to the system even if the server is idle from now on.
+func (s *Server) Dropped(n int64) { s.trim.dropped(n) }
+
 // trim collects until little was dropped since the last time. It ends with the server.
 func (t *trimmer) trim() {
 	timer := time.NewTimer(t.wait)

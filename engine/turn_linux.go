@@ -6,7 +6,6 @@ package engine
 import (
 	"io"
 	"runtime"
-	"syscall"
 
 	"golang.org/x/sys/unix"
 )
@@ -96,55 +95,100 @@ func (t *thread) settle(l *loop, c *Conn) bool {
 
 // read takes one helping from the socket and feeds it.
 func (t *thread) read(l *loop, c *Conn) bool {
-	var room []byte
+	var room, loan []byte
 	kept := len(c.in)
 	ahead := c.barred() // its requests wait
-	inPlace := ahead || kept > readBuffer/2 || c.want > readBuffer
-	if inPlace {
+	inPlace := ahead || kept > readBuffer/2 || c.want > readBuffer || kept >= growFirst && c.want > kept && c.want <= cap(c.in)
+	if size := c.loanSize(); size > 0 && !ahead {
+		loan = append(c.srv.pool.Get(size), c.in...)
+		room = loan[kept:size]
+	} else if inPlace {
 		room = c.room()
 	} else {
 		copy(t.buf, c.in)
 		room = t.buf[kept:]
 	}
-	var n int
-	if c.tls == nil {
-		var e syscall.Errno
-		n, e = recv(c.fd, room)
-		l.reads++
-		if e != 0 {
-			if again(e) {
-				c.more = false
-				return true
-			}
-			return t.close(l, c, e.Error())
-		}
-		if n == 0 {
-			return t.hungUp(l, c)
-		}
-		c.more = n == len(room) || c.eof
-	} else {
-		var err error
-		n, c.more, err = t.unseal(l, c, room)
+	n, err := t.receive(l, c, room)
+	if n == 0 {
+		c.srv.pool.Put(loan)
 		switch {
 		case err == io.EOF:
 			return t.hungUp(l, c)
 		case err != nil:
 			return t.close(l, c, err.Error())
-		case n == 0:
-			return true
 		}
+		return true
 	}
 	c.long = n > earlyRoom
 	l.received(c, n)
-	if inPlace {
-		c.setIn(c.in[:kept+n])
-		if ahead {
-			c.unfed = true
-			return true
+	switch {
+	case loan != nil:
+		if c.want == 0 && (n <= readBuffer || n == len(room)) {
+			c.expected = 0 // if this is a large request after all, feed finds out
 		}
-		return t.feed(l, c, c.in)
+		return t.feed(l, c, t.settleLoan(c, loan[:kept+n]))
+	case !inPlace:
+		return t.feed(l, c, t.buf[:kept+n])
 	}
-	return t.feed(l, c, t.buf[:kept+n])
+	c.setIn(c.in[:kept+n])
+	if ahead {
+		c.unfed = true
+		return true
+	}
+	return t.feed(l, c, c.in)
+}
+
+// receive reads into room and sets c.more. It returns 0 with an error, which is io.EOF at the end of the input, or
+// when nothing has arrived.
+func (t *thread) receive(l *loop, c *Conn, room []byte) (n int, err error) {
+	if c.tls != nil {
+		n, c.more, err = t.unseal(l, c, room)
+		return n, err
+	}
+	n, e := recv(c.fd, room)
+	l.reads++
+	switch {
+	case again(e):
+		c.more = false
+		return 0, nil
+	case e != 0:
+		return 0, e
+	case n == 0:
+		return 0, io.EOF
+	}
+	c.more = n == len(room) || c.eof
+	return n, nil
+}
+
+// loanSize is the length of the buffer that c borrows for one read, 0 for none. A large request that has been
+// announced, or that is expected because the last one was large, is often complete in the kernel: then it takes one
+// system call, and all connections take turns with the same buffer, which stays in the CPU cache.
+func (c *Conn) loanSize() int {
+	size := c.want
+	if size == 0 {
+		size = c.expected
+	}
+	if size <= readBuffer || size <= cap(c.in) || len(c.in) > growFirst/2 {
+		return 0
+	}
+	return min(size+wantSlack, eagerMax)
+}
+
+// settleLoan returns the input that was read into a borrowed buffer. The connection keeps the buffer only if enough
+// has arrived to justify its size; otherwise the input is copied.
+func (t *thread) settleLoan(c *Conn, loan []byte) (in []byte) {
+	switch {
+	case eagerFactor*len(loan) >= cap(loan):
+		c.setIn(loan)
+		return loan
+	case len(loan) <= len(t.buf):
+		in = t.buf[:copy(t.buf, loan)]
+	default:
+		c.keep(loan)
+		in = c.in
+	}
+	c.srv.pool.Put(loan)
+	return in
 }
 
 // received takes note of what c has sent.
@@ -207,7 +251,9 @@ func (t *thread) feed(l *loop, c *Conn, in []byte) bool {
 			break
 		}
 		if !t.w.Full() {
-			c.want = c.session.Want()
+			if c.want = c.session.Want(); c.want > readBuffer {
+				c.expected = c.want
+			}
 			break
 		}
 		t.w.Follows = false
@@ -277,7 +323,14 @@ func (t *thread) runPost(c *Conn, f func(w *Worker)) {
 
 // flush sends what the worker has for c, keeps what the kernel does not take, and enforces the limits on that.
 func (t *thread) flush(l *loop, c *Conn) bool {
-	out := t.w.Out
+	out := t.w.Out[t.w.sent:]
+	if t.w.writes > 0 {
+		l.writes, t.w.writes = l.writes+t.w.writes, 0
+		if len(out) == 0 && c.after == 0 {
+			t.w.reset()
+			return true
+		}
+	}
 	if c.out != nil || c.has(flagWaits) {
 		c.stash(t.w, 0)
 		return t.checkOut(l, c)

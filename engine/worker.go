@@ -38,6 +38,9 @@ type Worker struct {
 	due  bool // Out is to be sent though it is short
 	trim *trimmer
 	area *area // where Out lies on a loop, so that a long reply grows in place; nil: on the heap
+
+	sent   int   // Out[:sent] has been sent by Conn.FinishReply, and its contents are undefined
+	writes int64 // system calls of FinishReply that no loop has counted yet
 }
 
 // Full reports that Out should be written before the session goes on: it has grown to about 64 KB, or the session has worked for a while.
@@ -69,7 +72,7 @@ func (w *Worker) makeOut(inArea bool) {
 
 // reset empties the reply buffer for the next connection and gives back what one huge reply made of it.
 func (w *Worker) reset() {
-	w.due = false
+	w.due, w.sent = false, 0
 	if w.area != nil {
 		w.area.ebb()
 		w.Out = w.area.all[:0]

@@ -33,6 +33,10 @@ func New() *Log {
 	return l
 }
 
+// OnRelease has f called with the size of idle memory that the log leaves to the garbage collector. Call it before the
+// first change.
+func (l *Log) OnRelease(f func(bytes int64)) { l.ring.pool.Released = f }
+
 // End is the offset of the newest change: how many bytes the stream has.
 func (l *Log) End() uint64 { return l.end.Load() }
 

@@ -69,6 +69,10 @@ func roomFor(words [][]byte) int {
 	return n
 }
 
+// Oversized reports whether a replica should replace its empty read buffer of so many bytes with a small one. last is
+// the length of the commands that it applied last: while they are long, the buffer is worth keeping, up to a limit.
+func Oversized(size, last int) bool { return size > 16<<20 || size > 1<<20 && last < size/8 }
+
 var errNoCommand = errors.New("invalid change log record")
 
 // CutCommand takes the command at the start of in, whose words alias that; they are appended to words. used is 0 if more has to come.

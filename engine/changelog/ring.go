@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/cachesrv/cachesrv/core/arena"
+	"github.com/cachesrv/cachesrv/engine/internal/buffer"
 )
 
 // blockSize is the length of a block, unless a single command is longer. Two of them take turns while only the append-only file reads, and stay in the processor's cache.
@@ -32,6 +33,8 @@ type ring struct {
 	keep   uint64   // bytes that are kept even if nobody needs them
 	taken  uint64   // how many bytes there are outside of the Go heap
 	size   int      // of a block, if not blockSize: for tests
+
+	pool buffer.Pool // memory of the blocks that spare and long have no place for; large values need many in a round
 }
 
 func (r *ring) blockSize() int {
@@ -63,7 +66,7 @@ func (r *ring) grow(l *Log, n int) *block {
 	b := r.again(n)
 	if b == nil {
 		size := r.blockSize()
-		b = &block{data: make([]byte, 0, (n+size-1)/size*size)}
+		b = &block{data: r.pool.Get((n + size - 1) / size * size)}
 	}
 	b.from = end
 	if len(r.blocks) == cap(r.blocks) {
@@ -153,10 +156,16 @@ func (r *ring) recycle(b *block) {
 	case size == r.blockSize():
 		if b.outside || len(r.spare) == 0 {
 			r.spare = append(r.spare, b)
+			return
 		}
-	case size <= longSpare && (r.long == nil || size > cap(r.long.data)):
+	case size <= longSpare && r.long == nil:
 		r.long = b
+		return
+	case size <= longSpare && size > cap(r.long.data):
+		b, r.long = r.long, b
 	}
+	r.pool.Put(b.data)
+	b.data = nil
 }
 
 // needed is the offset from which on the ring is to be kept. mu is held.

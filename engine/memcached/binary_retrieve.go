@@ -67,8 +67,8 @@ func (x *call) answerItem(r binaryRead, it core.Item) core.Item {
 	}
 	out := x.f.appendHeader(x.w.Out, statusOK, 4, len(key), len(value), version)
 	out = binary.BigEndian.AppendUint32(out, it.Flags())
-	out = append(out, key...)
-	x.w.Out = append(out, value...)
+	x.w.Out = append(out, key...)
+	x.finishReply(value, "")
 	return it
 }
 

@@ -66,6 +66,16 @@ func (x *call) write(reply string) {
 	x.w.Out = append(append(x.w.Out, reply...), "\r\n"...)
 }
 
+// finishReply appends a value that may alias the store, and the last bytes of the reply. A large value may be sent at
+// once, so nothing may retract the reply afterwards. Replies that finish checks a lease for are always buffered.
+func (x *call) finishReply(value []byte, tail string) {
+	if len(value) < engine.DirectFrom || x.e.group.on || x.e.group.hasLeaseFile.Load() {
+		x.w.Out = append(append(x.w.Out, value...), tail...)
+		return
+	}
+	x.s.c.FinishReply(x.w, value, tail)
+}
+
 // last is the last word that was looked at.
 func (x *call) last() []byte { return x.args[len(x.args)-1] }
 

@@ -139,11 +139,10 @@ func (x *call) show(v *view, it core.Item, made bool) {
 		}
 	}
 	out = v.appendMarks(out)
-	out = append(out, '\r', '\n')
+	x.w.Out = append(out, '\r', '\n')
 	if valued {
-		out = append(append(out, v.value...), '\r', '\n')
+		x.finishReply(v.value, "\r\n") // an item that is about to be made, whose reply may be retracted, is empty
 	}
-	x.w.Out = out
 }
 
 // appendMarks appends W, X and Z. The first to meet a stale item wins.

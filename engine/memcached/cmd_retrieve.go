@@ -6,6 +6,7 @@ import (
 	"bytes"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine"
 )
 
 var retrievalCommands = []command{
@@ -22,6 +23,9 @@ type retrieval struct {
 	seconds int64 // the new expiry of gat
 	failed  bool  // a key was too long: the rest of the line is thrown away
 	ended   bool  // a zero byte ended the words: the rest of the line is thrown away
+	whole   bool  // the line has arrived up to its end
+	lastKey bool  // the key being answered is the last one of a complete line
+	closed  bool  // END has been written together with the last value
 }
 
 // retrieve answers a complete retrieval line: line is in up to its newline at nl, pos is behind the verb. It stops
@@ -30,7 +34,7 @@ func (x *call) retrieve(cmd *command, line []byte, pos, nl int) int {
 	if !x.mayServe(true) {
 		return 0
 	}
-	r := retrieval{cmd: cmd}
+	r := retrieval{cmd: cmd, whole: true}
 	reply, pos := x.openKeys(&r, line, pos)
 	if reply != "" {
 		x.write(reply)
@@ -90,6 +94,7 @@ func (x *call) answerKeys(r *retrieval, line []byte, pos, end int) int {
 		} else {
 			k = x.keyOf(name)
 		}
+		r.lastKey = r.whole && next == end
 		x.answerKey(r, k)
 		if x.w.Full() {
 			return pos
@@ -104,7 +109,9 @@ func (x *call) closeKeys(r *retrieval) {
 		x.write(replyBadFormat)
 		return
 	}
-	x.w.Out = append(x.w.Out, "END\r\n"...)
+	if !r.closed {
+		x.w.Out = append(x.w.Out, "END\r\n"...)
+	}
 }
 
 // longGet begins a get whose line has no end yet.
@@ -231,6 +238,11 @@ func (x *call) appendValue(r *retrieval, k core.Key, it core.Item, version uint6
 		out = appendUint(out, version)
 	}
 	out = append(out, '\r', '\n')
+	if len(value) >= engine.DirectFrom && r.lastKey { // no later key can fail the request
+		x.w.Out, r.closed = out, true
+		x.finishReply(value, "\r\nEND\r\n")
+		return
+	}
 	out = append(out, value...)
 	x.w.Out = append(out, '\r', '\n')
 }

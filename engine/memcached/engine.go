@@ -110,6 +110,13 @@ func (e *Engine) Attach(s *engine.Server) {
 	e.insight.Start(e.log)
 }
 
+// dropped has the server return the memory of discarded buffers to the system.
+func (e *Engine) dropped(bytes int64) {
+	if s := e.server.Load(); s != nil {
+		s.Dropped(bytes)
+	}
+}
+
 // HasPassword tells whether there is a file of users: then protected mode lets other machines in.
 func (e *Engine) HasPassword() bool { return e.auth.required }
 

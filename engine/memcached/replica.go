@@ -63,6 +63,7 @@ func (e *Engine) follow(host, port string, grouped bool) {
 		r.log.SetBacklog(e.replicas.backlog())
 	} else {
 		r.log = changelog.New()
+		r.log.OnRelease(e.dropped)
 		_ = r.resetPosition() // a new log has no readers
 	}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -341,10 +342,10 @@ func (r *replica) apply(in io.Reader, count bool) error {
 	if count {
 		r.x.tx.Cause = core.CauseReplication
 	}
-	buf := make([]byte, 0, readAtOnce)
+	buf, last := make([]byte, 0, readAtOnce), 0
 	for {
 		switch n := len(buf); {
-		case n == 0 && cap(buf) > 16*readAtOnce: // shrink after a large item
+		case n == 0 && changelog.Oversized(cap(buf), last):
 			buf = make([]byte, 0, readAtOnce)
 		case n == cap(buf):
 			buf = append(make([]byte, 0, 2*n), buf...)
@@ -359,7 +360,7 @@ func (r *replica) apply(in io.Reader, count bool) error {
 			r.ackRequested = false
 			err = errors.Join(err, r.sendAck(to))
 		}
-		buf = buf[:copy(buf, buf[done:])]
+		buf, last = buf[:copy(buf, buf[done:])], done
 		if err != nil {
 			return err
 		}

@@ -90,6 +90,7 @@ func (r *replicas) backlog() int64 {
 
 func (r *replicas) init(e *Engine) {
 	r.e, r.log, r.stop, r.acks = e, changelog.New(), make(chan struct{}), map[*engine.Conn]replicaAck{}
+	r.log.OnRelease(e.dropped)
 }
 
 // join registers a replica, or returns false if replicas are not accepted. The store must not be held.
@@ -354,7 +355,9 @@ func (r *replicas) stream(conn *engine.Conn, reader *changelog.Reader, changes <
 			return err
 		}
 		if len(b) > 0 {
-			conn.Push(bytes.Clone(b))
+			m := conn.Server().CopyMessage(b)
+			conn.Send(m)
+			m.Release()
 			at += uint64(len(b))
 			reader.SetWritten(at)
 			lastSent = time.Now()

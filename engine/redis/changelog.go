@@ -28,7 +28,14 @@ type changeLog struct {
 // mostSpill is how many bytes of changes go to the disk for slow readers if there is no append-only file.
 const mostSpill = 1 << 30
 
-func (c *changeLog) init(e *Engine) { c.e, c.Log = e, changelog.New() }
+func (c *changeLog) init(e *Engine) {
+	c.e, c.Log = e, changelog.New()
+	c.OnRelease(func(bytes int64) {
+		if s := e.server.Load(); s != nil {
+			s.Dropped(bytes)
+		}
+	})
+}
 
 // files sets where these bytes are written.
 func (c *changeLog) files(files vfs.FS) {

@@ -311,6 +311,7 @@ func (c *client) execute(cmd *command.Row) error {
 	case cmd.Roams != nil && cmd.Roams(c.Args):
 		free = c.Tx.TryLockAll()
 	case len(c.Keys) > 0:
+		c.Tx.PrefetchKeys(c.DB, c.Keys)
 		free = c.Tx.TryLock(c.Keys)
 	}
 	if !free {

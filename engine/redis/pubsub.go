@@ -116,8 +116,11 @@ func (ch *channel) send(m *message) int {
 	ch.mu.RLock()
 	defer ch.mu.RUnlock()
 	for _, s := range ch.subs {
+		m.server = s.by.conn.Server()
 		s.by.conn.Send(m.encoded(s.by.public.bits.Load()&bitV3 != 0))
 	}
+	m.v2.Release()
+	m.v3.Release()
 	return len(ch.subs)
 }
 
@@ -126,6 +129,7 @@ type message struct {
 	kind, pattern    string
 	channel, payload []byte
 	v2, v3           *engine.Message
+	server           *engine.Server // whose buffers it may use, if not nil
 }
 
 func (m *message) encoded(v3 bool) *engine.Message {
@@ -139,14 +143,21 @@ func (m *message) encoded(v3 bool) *engine.Message {
 	if m.pattern != "" {
 		words = 4
 	}
-	const room = 64 // for the heads
-	out := resp.AppendArray(make([]byte, 0, room+len(m.kind)+len(m.pattern)+len(m.channel)+len(m.payload)), words)
-	out[0] = head
-	out = resp.AppendBulkString(out, m.kind)
-	if m.pattern != "" {
-		out = resp.AppendBulkString(out, m.pattern)
+	encode := func(out []byte) []byte {
+		out = resp.AppendArray(out, words)
+		out[0] = head
+		out = resp.AppendBulkString(out, m.kind)
+		if m.pattern != "" {
+			out = resp.AppendBulkString(out, m.pattern)
+		}
+		return resp.AppendBulk(resp.AppendBulk(out, m.channel), m.payload)
 	}
-	*b = engine.NewMessage(resp.AppendBulk(resp.AppendBulk(out, m.channel), m.payload))
+	const room = 64 // for the heads
+	if size := room + len(m.kind) + len(m.pattern) + len(m.channel) + len(m.payload); m.server != nil {
+		*b = m.server.Compose(size, encode)
+	} else {
+		*b = engine.NewMessage(encode(make([]byte, 0, size)))
+	}
 	return *b
 }
 

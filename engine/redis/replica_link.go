@@ -158,7 +158,7 @@ func (l *replicaLink) pump(w *engine.Worker) {
 		if far = !held; held && b == nil || !l.understands(b) {
 			return
 		}
-		w.Out = append(w.Out, b...)
+		l.conn.FinishReply(w, b, "")
 		l.sent += uint64(len(b))
 	}
 	if l.pace.CompareAndSwap(paceNear, paceFar) {
@@ -176,7 +176,7 @@ func (l *replicaLink) catchUp() {
 			l.conn.Kill(err.Error())
 			return
 		}
-		b, caughtUp, err := l.next()
+		m, caughtUp, err := l.next()
 		if errors.Is(err, errGoneClient) {
 			return
 		}
@@ -191,14 +191,15 @@ func (l *replicaLink) catchUp() {
 			l.wakeUp()
 			return
 		}
-		if !l.conn.Push(b) {
+		sent := l.conn.Send(m)
+		if m.Release(); !sent {
 			return
 		}
 	}
 }
 
-// next is what the replica gets next, in memory of its own.
-func (l *replicaLink) next() (b []byte, caughtUp bool, err error) {
+// next is what the replica gets next, as a message that the caller releases. It is nil with caughtUp or an error.
+func (l *replicaLink) next() (m *engine.Message, caughtUp bool, err error) {
 	l.use.Lock()
 	defer l.use.Unlock()
 	if l.ended {
@@ -212,7 +213,10 @@ func (l *replicaLink) next() (b []byte, caughtUp bool, err error) {
 		return nil, false, errGoneClient
 	}
 	l.sent += uint64(len(some))
-	return append(b, some...), len(some) == 0, err
+	if len(some) == 0 || err != nil {
+		return nil, len(some) == 0, err
+	}
+	return l.conn.Server().CopyMessage(some), false, nil
 }
 
 // end lets go of the stream: what it gives is the reader of a replica that had all data. Whoever uses the reader is waited for.

@@ -86,13 +86,14 @@ type streamer struct {
 	pos  uint64
 	buf  []byte
 	fed  int // bytes of buf that the applier has
+	last int // bytes that were applied last
 	gaps []changelog.Gap
 }
 
 // room is where the next bytes go.
 func (s *streamer) room() []byte {
 	switch n := len(s.buf); {
-	case n == 0 && cap(s.buf) > 16*readAtOnce: // a long command has passed
+	case n == 0 && changelog.Oversized(cap(s.buf), s.last):
 		s.buf = make([]byte, 0, readAtOnce)
 	case n == cap(s.buf):
 		s.buf = append(make([]byte, 0, 2*n), s.buf...)
@@ -114,7 +115,7 @@ func (s *streamer) apply() error {
 		l.e.changelog.Raw(s.buf[:done], s.to.c.DB, s.gaps)
 		s.gaps = s.gaps[:0]
 		s.pos += uint64(done)
-		s.fed -= done
+		s.fed, s.last = s.fed-done, done
 		s.buf = s.buf[:copy(s.buf, s.buf[done:])]
 	}
 	if err != nil && !errors.Is(err, errClosing) {

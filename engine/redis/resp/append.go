@@ -57,6 +57,9 @@ func AppendBulk(b, s []byte) []byte {
 	return append(b, '\r', '\n')
 }
 
+// AppendBulkHead appends what precedes a string of n bytes.
+func AppendBulkHead(b []byte, n int) []byte { return head(b, '$', n) }
+
 // AppendBulkString is AppendBulk for a Go string.
 func AppendBulkString(b []byte, s string) []byte {
 	b = head(b, '$', len(s))

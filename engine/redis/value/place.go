@@ -21,6 +21,9 @@ func At(tx *core.Tx, lim *Limits, db int, key core.Key, it core.Item) Place {
 // Ok tells whether there is an item. Its type is the caller's to check.
 func (p *Place) Ok() bool { return p.it.Ok() }
 
+// Prefetch loads the entries with these names into the CPU cache, if the item is a large hash, set or sorted set.
+func (p *Place) Prefetch(names [][]byte) { p.tx.PrefetchMembers(p.it, names) }
+
 // big tells that the item is the root of a structure.
 func (p *Place) big() bool { return p.it.Ok() && p.it.Owns() }
 

@@ -47,6 +47,8 @@ type Host interface {
 	NeedRoom(n int64) error
 	// ReadsAnything reports whether the user may read keys that the request does not name.
 	ReadsAnything() bool
+	// LargeBulk replies with a large string, and may send it at once. See Context.OnlyBulk.
+	LargeBulk(b []byte)
 
 	// Block suspends the client until the row's Ready accepts one of the keys. See Context.Await.
 	Block(keys []core.Key, ms int64)

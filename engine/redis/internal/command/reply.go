@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cachesrv/cachesrv/core/pack"
+	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
@@ -33,6 +34,25 @@ func (c *Context) ErrorReply(err string) { c.W.Out = resp.AppendError(c.W.Out, e
 
 // Elem replies an element of a packed sequence as a string.
 func (c *Context) Elem(e pack.Elem) { c.W.Out = AppendElem(c.W.Out, e) }
+
+// OnlyBulk is Bulk for the whole reply of a read-only command that cannot fail any more. A large value is sent straight
+// from the store, so the reply cannot be taken back.
+func (c *Context) OnlyBulk(b []byte) {
+	if len(b) >= engine.DirectFrom {
+		c.Host.LargeBulk(b)
+		return
+	}
+	c.W.Out = resp.AppendBulk(c.W.Out, b)
+}
+
+// OnlyElem is OnlyBulk for an element of a packed sequence.
+func (c *Context) OnlyElem(e pack.Elem) {
+	if e.Text == nil {
+		c.BulkInt(e.Num)
+		return
+	}
+	c.OnlyBulk(e.Text)
+}
 
 func AppendElem(out []byte, e pack.Elem) []byte {
 	if e.Text != nil {

@@ -60,7 +60,11 @@ func cmdHGET(c *command.Context) error {
 	if err := openHash(c, &h, false); err != nil {
 		return err
 	}
-	replyField(c, &h, c.Args[2])
+	if v, ok := h.Get(c.Args[2]); ok {
+		c.OnlyElem(v)
+	} else {
+		c.Null()
+	}
 	return nil
 }
 
@@ -81,6 +85,7 @@ func cmdHMGET(c *command.Context) error {
 	if err := openHash(c, &h, false); err != nil {
 		return err
 	}
+	h.Prefetch(c.Args[2:])
 	r := command.Repeats{Start: len(c.W.Out)}
 	c.Array(len(c.Args) - 2)
 	for i, name := range c.Args[2:] {
@@ -275,6 +280,7 @@ func cmdHDEL(c *command.Context) error {
 	if err := openHash(c, &h, true); err != nil {
 		return err
 	}
+	h.Prefetch(c.Args[2:])
 	n := deleteFields(c, &h, c.Args[2:])
 	if n > 0 {
 		c.Changed(n)

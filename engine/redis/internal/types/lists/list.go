@@ -259,7 +259,7 @@ func cmdLINDEX(c *command.Context) error {
 		return err
 	}
 	if i, ok := indexIn(index, l.Len()); ok {
-		c.Elem(l.At(i))
+		c.OnlyElem(l.At(i))
 	} else {
 		c.Null()
 	}

@@ -154,6 +154,7 @@ func cmdSMISMEMBER(c *command.Context) error {
 		return err
 	}
 	c.Array(len(c.Args) - 2)
+	s.Prefetch(c.Args[2:])
 	for _, m := range c.Args[2:] {
 		c.Flag(s.Has(m))
 	}

@@ -100,7 +100,7 @@ func cmdGET(c *command.Context) error {
 		return err
 	}
 	if it.Ok() {
-		c.Bulk(it.Value())
+		c.OnlyBulk(it.Value())
 	} else {
 		c.Null()
 	}
@@ -360,7 +360,7 @@ func cmdGETRANGE(c *command.Context) error {
 	if it.Ok() {
 		v = it.Value()
 	}
-	c.Bulk(part(v, start, end))
+	c.OnlyBulk(part(v, start, end))
 	return nil
 }
 

@@ -224,6 +224,7 @@ func cmdZMSCORE(c *command.Context) error {
 		return err
 	}
 	c.Array(len(c.Args) - 2)
+	z.Prefetch(c.Args[2:])
 	for _, member := range c.Args[2:] {
 		scoreOf(c, &z, member)
 	}
