@@ -225,6 +225,17 @@ tasks:
       - '{{.BIN}} bench --spawn memcached,/usr/bin/memcached --connections 50 --duration 5s --rounds 3'
       - '{{.BIN}} bench --spawn memcached,/usr/bin/memcached --connections 50 --pipeline 16 --ratio 1:10 --duration 5s --rounds 3'
 
+  bench:sweep:
+    desc: Compare with the better of Redis 8 and Valkey 9 over value sizes and connection counts (TIME=3m shortens it; REDIS and VALKEY set the servers)
+    deps: [build]
+    cmds:
+      - '{{.BIN}} bench sweep --spawn redis,{{.REDIS | default "/opt/redis8/bin/redis-server"}},{{.VALKEY | default "/opt/valkey/bin/valkey-server"}} --time {{.TIME | default "10m"}}'
+
+  bench:sweep-memcached:
+    desc: Compare the same loads with memcached (TIME=2m shortens it)
+    deps: [build]
+    cmds: ['{{.BIN}} bench sweep --spawn memcached,/usr/bin/memcached --time {{.TIME | default "7m"}}']
+
   bench:protocols:
     desc: Compare the meta and binary protocols, and 100-key reads in all three protocols, with memcached
     deps: [build]

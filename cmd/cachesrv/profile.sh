@@ -16,6 +16,10 @@ serve() {
 }
 stop() { kill "$pid"; wait "$pid"; }
 load() { "$dir/bench" bench "$@" --rounds 1 >/dev/null; }
+large() {
+  load "$1" --keys 2000 --value-size 4000-128000 --ratio 1:1 --duration 2s
+  load "$1" --keys 200 --value-size 128000-1000000 --ratio 1:1 --duration 1s
+}
 
 serve redis 23571 redis.prof
 target=redis://127.0.0.1:23571
@@ -23,6 +27,8 @@ load $target --connections 50 --duration 4s
 load $target --connections 50 --pipeline 16 --ratio 1:10 --duration 4s
 load $target --pipeline 16 --workload all --keys 200000 --duration 700ms
 load $target --pipeline 16 --workload lpush,sadd,hset,zadd,xadd,setbit,multi10,eval,fcall --keys 200000 --duration 700ms
+load $target --multi 20 --ratio 0:1 --preload=false --duration 1s
+large $target
 stop
 # Else nothing that only a cluster's node does is inlined, and it does 5 to 8 % fewer pipelined requests than another server.
 serve redis 23574 cluster.prof --cluster-enabled=yes --cluster-port=23575 --bind=127.0.0.1 --dbfilename=cluster.rdb
@@ -35,6 +41,7 @@ load $target --connections 50 --duration 4s
 for protocol in text meta binary; do
   load $target --protocol "$protocol" --preload=false --connections 50 --pipeline 16 --ratio 1:10 --duration 6s
 done
+large $target
 stop
 # A start with two million writes to load, half of them of keys that are there.
 aof=(--save '' --appendonly yes --auto-aof-rewrite-percentage 0)

@@ -165,7 +165,7 @@ func (w *polled) event(g *laneGroup, e *unix.EpollEvent) (now int64, err error) 
 		}
 	}
 	for {
-		n, more, err := w.take(lane, g.scratch)
+		n, more, err := w.take(l, lane, g.scratch)
 		now = clock()
 		if err != nil {
 			return now, err
@@ -221,9 +221,36 @@ func (w *polled) flush(g *laneGroup, lane int32) error {
 	if w.secure != nil {
 		return w.flushSealed(l, lane)
 	}
+	if len(l.pieces) > 0 {
+		return w.sendPieces(l, lane)
+	}
 	var err error
 	l.sent, err = w.sendSome(lane, l.out, l.sent)
 	return err
+}
+
+// sendPieces sends what the kernel takes of a batch with large values.
+func (w *polled) sendPieces(l *lane, lane int32) error {
+	var vectors [64]unix.Iovec
+	for len(l.pieces) > 0 {
+		rest := l.pieces[l.nextPiece:]
+		rest = rest[:min(len(rest), len(vectors))]
+		for i, p := range rest {
+			vectors[i] = unix.Iovec{Base: &p[0], Len: uint64(len(p))}
+		}
+		msg := unix.Msghdr{Iov: &vectors[0], Iovlen: uint64(len(rest))}
+		n, _, errno := unix.RawSyscall(unix.SYS_SENDMSG, uintptr(w.fds[lane]), uintptr(unsafe.Pointer(&msg)), unix.MSG_NOSIGNAL|unix.MSG_DONTWAIT)
+		switch errno {
+		case 0:
+			l.advance(int(n))
+		case unix.EAGAIN:
+			return nil
+		case unix.EINTR:
+		default:
+			return sendError(errno)
+		}
+	}
+	return nil
 }
 
 // sendSome sends what the kernel takes of out from sent on, and tells how far that is.
@@ -273,9 +300,13 @@ func (w *polled) flushSealed(l *lane, lane int32) error {
 }
 
 // take reads what is there for a lane; more says that there may be more.
-func (w *polled) take(lane int32, into []byte) (n int, more bool, err error) {
+func (w *polled) take(l *lane, lane int32, into []byte) (n int, more bool, err error) {
 	if w.secure == nil {
-		n, err = w.read(w.fds[lane], into)
+		flags := 0
+		if p, ok := l.parser.(interface{ unwanted() int }); ok && p.unwanted() >= len(into) {
+			flags = unix.MSG_TRUNC // TCP drops the bytes instead of copying them
+		}
+		n, err = w.read(w.fds[lane], into, flags)
 		return n, n == len(into), err
 	}
 	s := w.secure[lane].session
@@ -283,7 +314,7 @@ func (w *polled) take(lane int32, into []byte) (n int, more bool, err error) {
 		n, err = s.Open(into, nil)
 		return n, true, plainError(err)
 	}
-	k, err := w.read(w.fds[lane], w.cipher)
+	k, err := w.read(w.fds[lane], w.cipher, 0)
 	if err != nil || k == 0 {
 		return 0, false, err
 	}
@@ -292,10 +323,10 @@ func (w *polled) take(lane int32, into []byte) (n int, more bool, err error) {
 }
 
 // read gives 0 when nothing is there; a closed connection is an error.
-func (w *polled) read(fd int, into []byte) (int, error) {
+func (w *polled) read(fd int, into []byte, flags int) (int, error) {
 	for {
 		n, _, errno := unix.RawSyscall6(unix.SYS_RECVFROM, uintptr(fd), uintptr(unsafe.Pointer(&into[0])),
-			uintptr(len(into)), unix.MSG_DONTWAIT, 0, 0)
+			uintptr(len(into)), uintptr(flags|unix.MSG_DONTWAIT), 0, 0)
 		switch errno {
 		case 0:
 			if n == 0 {

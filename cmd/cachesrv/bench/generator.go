@@ -107,7 +107,9 @@ func openGenerator(t *target, connections, threads int, verify, portable bool) (
 			g.close()
 			return nil, err
 		}
-		g.groups = append(g.groups, newLaneGroup(t, lanes, verify))
+		group := newLaneGroup(t, lanes, verify)
+		group.gathers = polledLanes && !portable && t.secure == nil
+		g.groups = append(g.groups, group)
 		g.ways = append(g.ways, way)
 	}
 	return g, nil

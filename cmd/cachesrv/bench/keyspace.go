@@ -31,6 +31,8 @@ type keyspace struct {
 	minimum int // bytes of the smallest and the largest value
 	maximum int
 	pattern []byte // patternBytes + maximum printable bytes
+
+	versionOnly bool // appendValue leaves out what follows the version; see gather.go
 }
 
 // newKeyspace makes a keyspace of n keys of `size` bytes with values of minimum to maximum bytes.
@@ -95,6 +97,9 @@ func (k *keyspace) valueSize(i uint64, v uint32) int {
 // appendValue appends the value of key i, version v.
 func (k *keyspace) appendValue(dst []byte, i uint64, v uint32) []byte {
 	start, length := k.valueOf(i, v)
+	if k.versionOnly {
+		length = versionBytes
+	}
 	at := len(dst)
 	dst = append(dst, k.pattern[start:start+length]...)
 	if length >= versionBytes {

@@ -32,6 +32,10 @@ type lane struct {
 	start    int64     // when the batch was due or sent, in ns of clock
 	number   int       // among those of its group
 	parser   replyParser
+
+	splices   []splice // large values that are missing from out, while the batch is encoded
+	pieces    [][]byte // if not empty, what is sent instead of out
+	nextPiece int      // pieces[nextPiece:] are not sent yet
 }
 
 // laneGroup is what one goroutine drives during a phase. Only live and stop are shared with others.
@@ -43,6 +47,9 @@ type laneGroup struct {
 	drawn  []uint32 // the chooser's memory, kept for the next phase
 	mix    random
 	codecs [8]*codec // of the target's protocol, by row
+
+	gathers bool      // the transport can send a batch in pieces
+	hollow  *requests // the phase's shape without large values; nil if they are copied into the batch
 
 	version uint32  // of the next write
 	issued  int64   // requests encoded in this phase
@@ -114,7 +121,10 @@ func (g *laneGroup) begin(p *phase, part, parts int, now int64) error {
 		g.choose.drawAhead(n, g.drawn[:0])
 		g.drawn = g.choose.drawn
 	}
-	g.phase = p
+	g.phase, g.hollow = p, nil
+	if g.gathers {
+		g.hollow = p.shape.withoutValues()
+	}
 	g.mix = random{state: mix64(p.seed ^ uint64(part+1)*0x9e3779b97f4a7c15)}
 	g.version = p.version
 	if p.freshVersions {
@@ -135,6 +145,7 @@ func (g *laneGroup) begin(p *phase, part, parts int, now int64) error {
 	for i := range g.lanes {
 		l := &g.lanes[i]
 		l.parser.reset()
+		l.pieces = l.pieces[:0]
 		l.sent, l.answered, l.out, l.batch = 0, 0, l.out[:0], l.batch[:0]
 		if cap(l.batch) < p.pipeline {
 			l.batch = make([]request, 0, p.pipeline)
@@ -235,10 +246,17 @@ func (g *laneGroup) fill(l *lane, now int64) {
 		}
 		key := g.choose.next()
 		l.batch = append(l.batch, request{key: uint32(key), row: row})
-		l.out = g.codecs[row].encode(l.out, p.shape, key, g.version)
+		if row == rowSet && g.hollow != nil {
+			g.encodeSpliced(l, key)
+		} else {
+			l.out = g.codecs[row].encode(l.out, p.shape, key, g.version)
+		}
 		if p.freshVersions && row == rowSet {
 			g.version++
 		}
+	}
+	if len(l.splices) > 0 {
+		l.gather()
 	}
 }
 

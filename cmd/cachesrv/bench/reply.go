@@ -99,6 +99,14 @@ func (c *cursor) takeBody(data []byte) (body []byte, taken int, ok bool) {
 	return nil, len(data), false
 }
 
+// unwanted is how many of the next bytes belong to a body that is not kept: their contents do not matter.
+func (c *cursor) unwanted() int {
+	if c.keep {
+		return 0
+	}
+	return max(c.missing, 0)
+}
+
 func (c *cursor) reset() {
 	c.partial, c.body, c.missing = c.partial[:0], c.body[:0], -1
 }
