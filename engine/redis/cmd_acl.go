@@ -22,11 +22,11 @@ func aclCommands() []*command.Row {
 		return &command.Row{Name: name, Arity: arity, Flags: f, Since: since, Syntax: syntax, Cost: cost, Sum: sum, Run: server(run)}
 	}
 	get := sub("getuser", 3, own, "6.0.0", "username", "O(N), N being the number of the user's rules", "Shows a user.", cmdACLGETUSER)
-	get.Past = []command.Change{{"6.2.0", "Channels."}, {"7.0.0", "Selectors; keys and channels are returned as rules instead of lists."}}
+	get.Past = []command.Change{{Version: "6.2.0", What: "Channels."}, {Version: "7.0.0", What: "Selectors; keys and channels are returned as rules instead of lists."}}
 	set := sub("setuser", -3, own, "6.0.0", "username [rule...]", "O(N), N being the number of rules", "Creates or modifies a user.", cmdACLSETUSER)
-	set.Past = []command.Change{{"6.2.0", "Channels."}, {"7.0.0", "Selectors, and separate read and write key permissions."}, {"9.1.0", "Databases, as in Valkey."}}
+	set.Past = []command.Change{{Version: "6.2.0", What: "Channels."}, {Version: "7.0.0", What: "Selectors, and separate read and write key permissions."}, {Version: "9.1.0", What: "Databases, as in Valkey."}}
 	log := sub("log", -2, own, "6.0.0", `[operation:<count:int | RESET>]`, "O(N), N being the number of entries shown", "Lists recent ACL denials.", cmdACLLOG)
-	log.Past = []command.Change{{"7.2.0", "The entry ID and timestamps."}}
+	log.Past = []command.Change{{Version: "7.2.0", What: "The entry ID and timestamps."}}
 	return []*command.Row{{Name: "acl", Arity: -2, Group: "server", Since: "6.0.0", Cost: "Depends on the subcommand.", Sum: "Commands for users and their permissions.", Subs: []*command.Row{
 		sub("cat", -2, open, "6.0.0", "[category:categoryname]", "O(1)", "Lists the categories, or the commands of one.", cmdACLCAT),
 		sub("deluser", -3, own, "6.0.0", "username...", "O(N), N being the number of connections", "Deletes users.", cmdACLDELUSER),

@@ -21,20 +21,20 @@ func clientCommands() []*command.Row {
 		`["USER" username]^8.1.0 ["ADDR" ip:port]^8.1.0 ["LADDR" ip:port]^8.1.0 ["SKIPME" yes/no]^8.1.0 ["MAXAGE" maxage:int]^8.1.0 `+strings.Join(laterFilters(), " "),
 		"Lists the connections, one per line.", cmdCLIENTLIST)
 	list.Tips, list.Cost = []string{"nondeterministic_output"}, "O(N), N being the number of connections"
-	list.Past = []command.Change{{"2.8.12", "The field `id`."}, {"5.0.0", "The filter `TYPE`."}, {"6.0.0", "The field `user`."},
-		{"6.2.0", "The fields `argv-mem`, `tot-mem`, `laddr` and `redir`, and the filter `ID`."},
-		{"7.0.0", "The fields `resp`, `multi-mem`, `rbs` and `rbp`."}, {"7.0.3", "The field `ssub`."}, {"7.2.0", "The fields `lib-name` and `lib-ver`."},
-		{"8.1.0", "The filters `USER`, `ADDR`, `LADDR`, `SKIPME` and `MAXAGE`, as in Valkey."}, {"9.0.0", "All other filters, as in Valkey."}}
+	list.Past = []command.Change{{Version: "2.8.12", What: "The field `id`."}, {Version: "5.0.0", What: "The filter `TYPE`."}, {Version: "6.0.0", What: "The field `user`."},
+		{Version: "6.2.0", What: "The fields `argv-mem`, `tot-mem`, `laddr` and `redir`, and the filter `ID`."},
+		{Version: "7.0.0", What: "The fields `resp`, `multi-mem`, `rbs` and `rbp`."}, {Version: "7.0.3", What: "The field `ssub`."}, {Version: "7.2.0", What: "The fields `lib-name` and `lib-ver`."},
+		{Version: "8.1.0", What: "The filters `USER`, `ADDR`, `LADDR`, `SKIPME` and `MAXAGE`, as in Valkey."}, {Version: "9.0.0", What: "All other filters, as in Valkey."}}
 	info := sub("info", 2, plain, "6.2.0", "", "Returns information about the current connection.", cmdCLIENTINFO)
 	info.Tips = []string{"nondeterministic_output"}
 	end := sub("kill", -3, kill, "2.4.0", `filter:<ip:port!2.8.12 | new-format:<["ID" client-id:int]^2.8.12 | `+
 		`["TYPE" normal_master_slave_pubsub:<NORMAL | MASTER^3.2.0 | SLAVE | REPLICA^5.0.0 | PUBSUB>]^2.8.12 | ["USER" username] | `+
 		`["ADDR" ip:port] | ["LADDR" ip:port]^6.2.0 | ["SKIPME" yes/no] | ["MAXAGE" maxage:int]^7.4.0 | `+strings.Join(laterFilters(), " | ")+`>...>`, "Closes connections.", cmdCLIENTKILL)
 	end.Cost = "O(N), N being the number of connections"
-	end.Past = []command.Change{{"2.8.12", "Filters."}, {"2.8.12", "`ID`."}, {"3.2.0", "`TYPE` `master`."}, {"5.0.0", "`TYPE` `replica`, of which `slave` is the old name."}, {"6.2.0", "`LADDR`."}, {"7.4.0", "`MAXAGE`."},
-		{"8.1.0", "Multiple IDs after `ID`, as in Valkey."}, {"9.0.0", "All other filters, as in Valkey."}}
+	end.Past = []command.Change{{Version: "2.8.12", What: "Filters."}, {Version: "2.8.12", What: "`ID`."}, {Version: "3.2.0", What: "`TYPE` `master`."}, {Version: "5.0.0", What: "`TYPE` `replica`, of which `slave` is the old name."}, {Version: "6.2.0", What: "`LADDR`."}, {Version: "7.4.0", What: "`MAXAGE`."},
+		{Version: "8.1.0", What: "Multiple IDs after `ID`, as in Valkey."}, {Version: "9.0.0", What: "All other filters, as in Valkey."}}
 	pause := sub("pause", -3, kill&^command.Free, "2.9.50", "timeout:int [mode:<WRITE | ALL>]^6.2.0", "Pauses client commands for a given time.", cmdCLIENTPAUSE)
-	pause.Past = []command.Change{{"6.2.0", "`WRITE` and `ALL`."}}
+	pause.Past = []command.Change{{Version: "6.2.0", What: "`WRITE` and `ALL`."}}
 	unpause := sub("unpause", 2, kill, "6.2.0", "", "Resumes clients paused by CLIENT PAUSE.", cmdCLIENTUNPAUSE)
 	unpause.Cost = "O(N), N being the number of paused clients"
 	setinfo := sub("setinfo", 4, plain, "7.2.0", `attr:<"LIB-NAME" libname | "LIB-VER" libver>`, "Sets the name or version of the client library.", cmdCLIENTSETINFO)

@@ -17,18 +17,18 @@ func clusterCommands() []*command.Row {
 	answers := func(cmd *command.Row, run func(*client) error) *command.Row { cmd.Run = server(run); return cmd }
 	varies := func(cmd *command.Row) *command.Row { cmd.Tips = []string{"nondeterministic_output"}; return cmd }
 	replaced := func(cmd *command.Row, since, instead string) *command.Row {
-		cmd.Gone = command.Deprecation{since, instead}
+		cmd.Gone = command.Deprecation{Since: since, Instead: instead}
 		return cmd
 	}
 	const nodes, slots = "O(N), N being the number of nodes", "O(N), N being the number of slots"
 	meet := sub("meet", -4, alter, "3.0.0", "ip port:int [cluster_bus_port:int]^4.0.0", "O(1)", "Connects this node to another node.")
-	meet.Past = []command.Change{{"4.0.0", "The cluster bus port."}}
+	meet.Past = []command.Change{{Version: "4.0.0", What: "The cluster bus port."}}
 	slotsRow := replaced(varies(sub("slots", 2, plain, "3.0.0", "", nodes, "Lists which node serves which slots.")), "7.0.0", "`CLUSTER SHARDS`")
-	slotsRow.Past = []command.Change{{"4.0.0", "Node IDs."}, {"7.0.0", "Additional network metadata of the nodes."}}
+	slotsRow.Past = []command.Change{{Version: "4.0.0", What: "Node IDs."}, {Version: "7.0.0", What: "Additional network metadata of the nodes."}}
 	replicate := sub("replicate", -3, alter, "3.0.0", "args:<node-id | no-one:{NO ONE}^9.0.0>", "O(1)", "Makes this node a replica of another, or an empty master.")
-	replicate.Past = []command.Change{{"9.0.0", "`NO ONE`."}}
+	replicate.Past = []command.Change{{Version: "9.0.0", What: "`NO ONE`."}}
 	setslot := sub("setslot", -4, alter, "3.0.0", `slot:int subcommand:<"IMPORTING" node-id | "MIGRATING" node-id | "NODE" node-id | STABLE> ["TIMEOUT" timeout:int]^8.0.0`, "O(1)", "Assigns a slot to a node, or sets its migration state.")
-	setslot.Past = []command.Change{{"8.0.0", "`TIMEOUT`, as in Valkey."}}
+	setslot.Past = []command.Change{{Version: "8.0.0", What: "`TIMEOUT`, as in Valkey."}}
 	subs := []*command.Row{
 		sub("addslots", -3, alter, "3.0.0", "slot:int...", slots, "Assigns slots to this node."),
 		sub("addslotsrange", -4, alter, "7.0.0", "start-slot_end-slot:{start-slot:int end-slot:int}...", slots, "Assigns slot ranges to this node."),

@@ -20,7 +20,7 @@ func commandCommands() []*command.Row {
 	}
 	docs := sub("docs", -2, "7.0.0", "[command-name...]", "O(N), N being the number of commands asked for", "Documents commands.", cmdCOMMANDDOCS)
 	info := sub("info", -2, "2.8.13", "[command-name...]", "O(N), N being the number of commands asked for", "Describes commands.", cmdCOMMANDINFO)
-	info.Past = []command.Change{{"7.0.0", "Without a name: all commands."}}
+	info.Past = []command.Change{{Version: "7.0.0", What: "Without a name: all commands."}}
 	list := sub("list", -2, "7.0.0", `["FILTERBY" filterby:<"MODULE" module-name | "ACLCAT" category | "PATTERN" pattern:pattern>]`,
 		"O(N), N being the number of commands", "Lists command names.", cmdCOMMANDLIST)
 	docs.Tips, info.Tips, list.Tips = order, order, order

@@ -17,12 +17,12 @@ func configCommands() []*command.Row {
 	const f = command.Admin | command.NoScript | command.Loading | command.Stale | command.Free
 	return []*command.Row{{Name: "config", Arity: -2, Group: "server", Since: "2.0.0", Cost: "Depends on the subcommand.", Sum: "Commands for the settings.", Subs: []*command.Row{
 		{Name: "get", Arity: -3, Flags: f, Since: "2.0.0", Syntax: "parameter:{parameter}...", Cost: "O(N), N being the number of patterns", Run: server(cmdCONFIGGET),
-			Past: []command.Change{{"7.0.0", "Several patterns."}}, Sum: "Shows the settings whose names match a pattern."},
+			Past: []command.Change{{Version: "7.0.0", What: "Several patterns."}}, Sum: "Shows the settings whose names match a pattern."},
 		{Name: "resetstat", Arity: 2, Flags: f, Since: "2.0.0", Cost: "O(1)", Sum: "Resets the statistics.", Run: server(cmdCONFIGRESETSTAT)},
 		{Name: "rewrite", Arity: 2, Flags: f, Since: "2.8.0", Cost: "O(1)", Sum: "Writes the settings into the configuration file.", Run: server(cmdCONFIGREWRITE)},
 		{Name: "set", Arity: -4, Flags: f, Since: "2.0.0", Syntax: "parameter_value:{parameter value}...", Cost: "O(N), N being the number of settings", Run: server(cmdCONFIGSET),
 			Tips: []string{"request_policy:all_nodes", "response_policy:all_succeeded"},
-			Past: []command.Change{{"7.0.0", "Several settings."}}, Sum: "Changes settings atomically."},
+			Past: []command.Change{{Version: "7.0.0", What: "Several settings."}}, Sum: "Changes settings atomically."},
 		{Name: "help", Arity: 2, Flags: command.Loading | command.Stale | command.Free, Since: "5.0.0", Cost: "O(1)", Sum: "Lists the subcommands.", Run: server(cmdCONFIGHELP)},
 	}}}
 }

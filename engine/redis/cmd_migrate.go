@@ -20,7 +20,7 @@ func migrateCommands() []*command.Row {
 			Syntax: `host port:int key_or_empty_string:<key:key0 | empty_string=> destination-db:int timeout:int [COPY]^3.0.0 [REPLACE]^3.0.0 ` +
 				`[authentication:<"AUTH" password^4.0.7 | username_password:{"AUTH2" username password}^6.0.0>] ["KEYS" key:key1...]^3.0.6`,
 			Cost: "DUMP and DEL on the source and RESTORE on the target for each key, plus O(N) for the transfer.",
-			Past: []command.Change{{"3.0.0", "`COPY` and `REPLACE`."}, {"3.0.6", "`KEYS`."}, {"4.0.7", "`AUTH`."}, {"6.0.0", "`AUTH2`."}},
+			Past: []command.Change{{Version: "3.0.0", What: "`COPY` and `REPLACE`."}, {Version: "3.0.6", What: "`KEYS`."}, {Version: "4.0.7", What: "`AUTH`."}, {Version: "6.0.0", What: "`AUTH2`."}},
 			Sum:  "Moves keys to another server."},
 	}
 }

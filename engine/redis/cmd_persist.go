@@ -14,7 +14,7 @@ func persistCommands() []*command.Row {
 	const f = command.Admin | command.NoScript | command.NoAsyncLoading | command.Free
 	return []*command.Row{
 		{Name: "bgrewriteaof", Arity: 1, Flags: f, Group: "server", Since: "1.0.0", Cost: "O(1)", Sum: "Rewrites the append-only file in the background.", Run: server(cmdBGREWRITEAOF)},
-		{Name: "bgsave", Arity: -1, Flags: f, Group: "server", Since: "1.0.0", Syntax: "[operation:<SCHEDULE^3.2.2 | CANCEL^8.1.0>]", Cost: "O(1)", Past: []command.Change{{"3.2.2", "`SCHEDULE`."}, {"8.1.0", "`CANCEL`, as in Valkey."}},
+		{Name: "bgsave", Arity: -1, Flags: f, Group: "server", Since: "1.0.0", Syntax: "[operation:<SCHEDULE^3.2.2 | CANCEL^8.1.0>]", Cost: "O(1)", Past: []command.Change{{Version: "3.2.2", What: "`SCHEDULE`."}, {Version: "8.1.0", What: "`CANCEL`, as in Valkey."}},
 			Sum: "Writes a snapshot in the background.", Run: server(cmdBGSAVE)},
 		{Name: "lastsave", Arity: 1, Flags: command.Loading | command.Stale | command.Fast | command.Free, Cats: command.CatAdmin | command.CatDangerous, Group: "server", Since: "1.0.0", Cost: "O(1)",
 			Tips: []string{"nondeterministic_output"}, Sum: "Returns the time of the last snapshot.", Run: server(cmdLASTSAVE)},

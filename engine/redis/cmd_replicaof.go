@@ -14,7 +14,7 @@ func replicaofCommands() []*command.Row {
 	const host = `args:<host-port:{host port:int} | no-one:{NO ONE}>`
 	return []*command.Row{
 		{Name: "replicaof", Arity: 3, Flags: order, Group: "server", Since: "5.0.0", Syntax: host, Cost: "O(1)", Sum: "Makes the server a replica, or a master again.", Run: server(cmdREPLICAOF)},
-		{Name: "slaveof", Arity: 3, Flags: order, Group: "server", Since: "1.0.0", Syntax: host, Cost: "O(1)", Gone: command.Deprecation{"5.0.0", "`REPLICAOF`"}, Run: server(cmdREPLICAOF),
+		{Name: "slaveof", Arity: 3, Flags: order, Group: "server", Since: "1.0.0", Syntax: host, Cost: "O(1)", Gone: command.Deprecation{Since: "5.0.0", Instead: "`REPLICAOF`"}, Run: server(cmdREPLICAOF),
 			Sum: "Makes the server a replica, or a master again."},
 	}
 }

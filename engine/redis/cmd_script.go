@@ -17,7 +17,7 @@ func scriptCommands() []*command.Row {
 		{Name: "flush", Arity: -2, Flags: command.NoScript | command.Free | command.Applied, Cats: command.CatScripting, Run: server(cmdSCRIPTFLUSH),
 			Tips:  []string{"request_policy:all_nodes", "response_policy:all_succeeded"},
 			Since: "2.6.0", Syntax: "[async:<ASYNC | SYNC>]^6.2.0", Cost: "O(N), N being the number of cached scripts",
-			Past: []command.Change{{"6.2.0", "`ASYNC` and `SYNC`."}}, Sum: "Removes all scripts from the cache."},
+			Past: []command.Change{{Version: "6.2.0", What: "`ASYNC` and `SYNC`."}}, Sum: "Removes all scripts from the cache."},
 		{Name: "help", Arity: 2, Flags: command.Loading | command.Stale | command.Free, Cats: command.CatScripting, Run: server(cmdSCRIPTHELP), Since: "5.0.0", Cost: "O(1)", Sum: "Lists the subcommands."},
 		{Name: "kill", Arity: 2, Flags: command.NoScript | command.AllowBusy | command.Free, Cats: command.CatScripting, Run: server(cmdSCRIPTKILL),
 			Tips:  []string{"request_policy:all_shards", "response_policy:one_succeeded"},

@@ -3,6 +3,7 @@
 package redis
 
 import (
+	"errors"
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
@@ -14,7 +15,7 @@ func serverCommands() []*command.Row {
 		return &command.Row{Name: name, Arity: -1, Flags: command.Write, Cats: command.CatKeyspace | command.CatDangerous, Run: server(run),
 			Tips:  []string{"request_policy:all_shards", "response_policy:all_succeeded"},
 			Group: "server", Since: "1.0.0", Syntax: "[async:<ASYNC^4.0.0 | SYNC^6.2.0>]", Cost: cost, Sum: sum,
-			Past: []command.Change{{"4.0.0", "`ASYNC`."}, {"6.2.0", "`SYNC`."}}}
+			Past: []command.Change{{Version: "4.0.0", What: "`ASYNC`."}, {Version: "6.2.0", What: "`SYNC`."}}}
 	}
 	return []*command.Row{
 		{Name: "dbsize", Arity: 1, Flags: command.ReadOnly | command.Fast, Cats: command.CatKeyspace, Run: server(cmdDBSIZE),
@@ -24,13 +25,13 @@ func serverCommands() []*command.Row {
 		flush("flushdb", "O(N), N being the number of keys in the database", "Empties the database.", cmdFLUSHDB),
 		{Name: "info", Arity: -1, Flags: command.Loading | command.Stale | command.Free, Cats: command.CatDangerous, Run: server(cmdINFO),
 			Tips:  []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
-			Group: "server", Since: "1.0.0", Syntax: "[section...]", Cost: "O(1)", Past: []command.Change{{"7.0.0", "Several sections."}},
+			Group: "server", Since: "1.0.0", Syntax: "[section...]", Cost: "O(1)", Past: []command.Change{{Version: "7.0.0", What: "Several sections."}},
 			Sum: "Returns server information and statistics."},
 		{Name: "lolwut", Arity: -1, Flags: command.ReadOnly | command.Fast, Run: server(cmdLOLWUT),
 			Group: "server", Since: "5.0.0", Syntax: `["VERSION" version:int]`, Sum: "Returns the version."},
 		{Name: "shutdown", Arity: -1, Flags: command.Admin | command.NoScript | command.Loading | command.Stale | command.NoMulti | command.AllowBusy | command.Free, Run: server(cmdSHUTDOWN),
 			Group: "server", Since: "1.0.0", Syntax: "[nosave_save:<NOSAVE | SAVE>] [NOW]^7.0.0 [FORCE]^7.0.0 [SAFE]^9.0.0 [FAILOVER]^9.0.0 [ABORT]^7.0.0",
-			Cost: "O(1)", Past: []command.Change{{"7.0.0", "`NOW`, `FORCE` and `ABORT`."}, {"9.0.0", "`SAFE` and `FAILOVER`, as in Valkey."}}, Sum: "Shuts down the server."},
+			Cost: "O(1)", Past: []command.Change{{Version: "7.0.0", What: "`NOW`, `FORCE` and `ABORT`."}, {Version: "9.0.0", What: "`SAFE` and `FAILOVER`, as in Valkey."}}, Sum: "Shuts down the server."},
 		{Name: "swapdb", Arity: 3, Flags: command.Write | command.Fast, Cats: command.CatKeyspace | command.CatDangerous, Run: server(cmdSWAPDB),
 			Group: "server", Since: "4.0.0", Syntax: "index1:int index2:int", Cost: "O(1)", Sum: "Swaps two databases."},
 		{Name: "time", Arity: 1, Flags: command.Loading | command.Stale | command.Fast | command.Free, Run: server(cmdTIME), Tips: []string{"nondeterministic_output"},
@@ -95,7 +96,7 @@ func cmdSWAPDB(c *client) error {
 		return errClusterSwap
 	}
 	a, err := c.DbIndex(c.Args[1], errDBFirst)
-	if err != nil && err != command.ErrDBRange {
+	if err != nil && !errors.Is(err, command.ErrDBRange) {
 		return err
 	}
 	b, err2 := c.DbIndex(c.Args[2], errDBSecond)

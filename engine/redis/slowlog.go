@@ -153,7 +153,7 @@ func slowlogCommands() []*command.Row {
 	const all = "request_policy:all_nodes"
 	return []*command.Row{{Name: "slowlog", Arity: -2, Group: "server", Since: "2.2.12", Cost: "Depends on the subcommand.", Sum: "Commands for the log of slow commands.", Subs: []*command.Row{
 		{Name: "get", Arity: -2, Flags: command.Admin | command.Loading | command.Stale | command.Free, Tips: []string{all, "nondeterministic_output"}, Run: server(cmdSLOWLOGGET),
-			Since: "2.2.12", Syntax: "[count:int]", Cost: "O(N), N being the number of entries returned", Past: []command.Change{{"4.0.0", "Address and name of the client."}},
+			Since: "2.2.12", Syntax: "[count:int]", Cost: "O(N), N being the number of entries returned", Past: []command.Change{{Version: "4.0.0", What: "Address and name of the client."}},
 			Sum: "Shows the latest slow commands."},
 		{Name: "len", Arity: 2, Flags: command.Admin | command.Loading | command.Stale | command.Free, Tips: []string{all, "response_policy:agg_sum", "nondeterministic_output"}, Run: server(cmdSLOWLOGLEN),
 			Since: "2.2.12", Cost: "O(1)", Sum: "Returns the number of entries in the slow log."},

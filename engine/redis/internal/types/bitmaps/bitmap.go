@@ -15,11 +15,11 @@ import (
 func commands() []*command.Row {
 	return []*command.Row{
 		{Name: "bitcount", Arity: -2, Flags: command.ReadOnly, Cats: command.CatBitmap, Keys: command.OneKey(command.RO | command.Reads), Run: cmdBITCOUNT,
-			Past:  []command.Change{{"7.0.0", "`BYTE` and `BIT`."}, {"8.0.0", "`start` without `end`."}},
+			Past:  []command.Change{{Version: "7.0.0", What: "`BYTE` and `BIT`."}, {Version: "8.0.0", What: "`start` without `end`."}},
 			Group: "bitmap", Since: "2.6.0", Cost: "O(N), N being the length of the range", Sum: "Counts the set bits in a value.",
 			Syntax: "key:key0 [index:{start:int [end-unit-block:{end:int [index_unit:<BYTE | BIT>]^7.0.0}]}]"},
 		{Name: "bitpos", Arity: -3, Flags: command.ReadOnly, Cats: command.CatBitmap, Keys: command.OneKey(command.RO | command.Reads), Run: cmdBITPOS,
-			Past:  []command.Change{{"7.0.0", "`BYTE` and `BIT`."}},
+			Past:  []command.Change{{Version: "7.0.0", What: "`BYTE` and `BIT`."}},
 			Group: "bitmap", Since: "2.8.7", Cost: "O(N), N being the length of the range", Sum: "Finds the first set or clear bit in a value.",
 			Syntax: "key:key0 bit:int [index:{start:int [end_index:{end:int [index_unit:<BYTE | BIT>]^7.0.0}]}]"},
 		{Name: "getbit", Arity: 3, Flags: command.ReadOnly | command.Fast, Cats: command.CatBitmap, Keys: command.OneKey(command.RO | command.Reads), Run: cmdGETBIT,

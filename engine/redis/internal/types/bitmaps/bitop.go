@@ -15,7 +15,7 @@ func bitopRow() *command.Row {
 	return &command.Row{Name: "bitop", Arity: -4, Flags: command.Write | command.DenyOOM, Cats: command.CatBitmap, Run: cmdBITOP,
 		Keys:  []command.KeySpec{{Access: command.OW | command.Updates, First: 2, Step: 1}, {Access: command.RO | command.Reads, First: 3, Last: -1, Step: 1}},
 		Group: "bitmap", Since: "2.6.0", Cost: "O(N), N being the bytes of all values", Sum: "Combines the bits of values and stores the result.",
-		Past:   []command.Change{{"8.2.0", "`DIFF`, `DIFF1`, `ANDOR` and `ONE`."}},
+		Past:   []command.Change{{Version: "8.2.0", What: "`DIFF`, `DIFF1`, `ANDOR` and `ONE`."}},
 		Syntax: "operation:<AND | OR | XOR | NOT | DIFF^8.2.0 | DIFF1^8.2.0 | ANDOR^8.2.0 | ONE^8.2.0> destkey:key0 key:key1..."}
 }
 

@@ -18,7 +18,7 @@ func dumpCommands() []*command.Row {
 			Run: cmdRESTORE, Grows: restoreGrows, Group: group, Since: since, Sum: sum,
 			Syntax: `key:key0 ttl:int serialized-value [REPLACE]^3.0.0 [ABSTTL]^5.0.0 ["IDLETIME" seconds:int]^5.0.0 ["FREQ" frequency:int]^5.0.0`,
 			Cost:   "O(N), N being the size of the payload; O(N*log(N)) for sorted sets",
-			Past:   []command.Change{{"3.0.0", "`REPLACE`."}, {"5.0.0", "`ABSTTL`."}, {"5.0.0", "`IDLETIME` and `FREQ`."}}}
+			Past:   []command.Change{{Version: "3.0.0", What: "`REPLACE`."}, {Version: "5.0.0", What: "`ABSTTL`."}, {Version: "5.0.0", What: "`IDLETIME` and `FREQ`."}}}
 	}
 	return []*command.Row{
 		{Name: "dump", Arity: 2, Flags: command.ReadOnly, Cats: command.CatKeyspace, Keys: command.OneKey(command.RO | command.Reads), Run: cmdDUMP, Tips: []string{"nondeterministic_output"},

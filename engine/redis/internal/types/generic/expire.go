@@ -10,7 +10,7 @@ import (
 
 func expireCommands() []*command.Row {
 	const cond = " [condition:<NX | XX | GT | LT>]^7.0.0"
-	past := []command.Change{{"7.0.0", "`NX`, `XX`, `GT` and `LT`."}}
+	past := []command.Change{{Version: "7.0.0", What: "`NX`, `XX`, `GT` and `LT`."}}
 	set := func(name, since, syntax, sum string, run func(*command.Context) error) *command.Row {
 		return &command.Row{Name: name, Arity: -3, Flags: command.Write | command.Fast, Cats: command.CatKeyspace, Keys: command.OneKey(command.RW | command.Updates), Run: run,
 			Group: "generic", Since: since, Syntax: "key:key0 " + syntax + cond, Cost: "O(1)", Past: past, Sum: sum}
@@ -23,7 +23,7 @@ func expireCommands() []*command.Row {
 	pttl := get("pttl", "2.6.0", "Returns a key's TTL in milliseconds.", cmdPTTL)
 	for _, row := range []*command.Row{ttl, pttl} {
 		row.Tips = []string{"nondeterministic_output"}
-		row.Past = []command.Change{{"2.8.0", "The reply -2."}}
+		row.Past = []command.Change{{Version: "2.8.0", What: "The reply -2."}}
 	}
 	return []*command.Row{
 		set("expire", "1.0.0", "seconds:int", "Sets a key's TTL in seconds.", cmdEXPIRE),

@@ -15,7 +15,7 @@ func geoCommands() []*command.Row {
 	const group, since = "geo", "3.2.0"
 	return []*command.Row{
 		{Name: "geoadd", Arity: -5, Flags: command.Write | command.DenyOOM, Cats: command.CatGeo, Keys: command.OneKey(command.RW | command.Updates), Run: cmdGEOADD,
-			Group: group, Since: since, Cost: "O(log N) for each member, N being the number of members", Past: []command.Change{{"6.2.0", "`CH`, `NX` and `XX`."}},
+			Group: group, Since: since, Cost: "O(log N) for each member, N being the number of members", Past: []command.Change{{Version: "6.2.0", What: "`CH`, `NX` and `XX`."}},
 			Syntax: `key:key0 [condition:<NX | XX>]^6.2.0 [change=CH]^6.2.0 longitude_latitude_member:{longitude:double latitude:double member}...`,
 			Sum:    "Adds members with their positions, or moves them."},
 		{Name: "geodist", Arity: -4, Flags: command.ReadOnly, Cats: command.CatGeo, Keys: command.OneKey(command.RO | command.Reads), Run: cmdGEODIST,

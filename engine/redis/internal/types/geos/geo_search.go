@@ -28,8 +28,8 @@ func geoSearchCommands() []*command.Row {
 		byPoint = "`GEOSEARCH` and `GEOSEARCHSTORE` with the `BYRADIUS` argument"
 		byBoth  = "`GEOSEARCH` and `GEOSEARCHSTORE` with the `BYRADIUS` and `FROMMEMBER` arguments"
 	)
-	polygonCame := command.Change{"9.0.0", "`BYPOLYGON`, as in Valkey."}
-	anyCame, upperCame := command.Change{"6.2.0", "`ANY` for `COUNT`."}, command.Change{"7.0.0", "Units in upper case."}
+	polygonCame := command.Change{Version: "9.0.0", What: "`BYPOLYGON`, as in Valkey."}
+	anyCame, upperCame := command.Change{Version: "6.2.0", What: "`ANY` for `COUNT`."}, command.Change{Version: "7.0.0", What: "Units in upper case."}
 	row := func(name string, arity int, f command.Flags, keys []command.KeySpec, syntax string, run func(*command.Context) error) *command.Row {
 		return &command.Row{Name: name, Arity: arity, Flags: f, Cats: command.CatGeo, Keys: keys, Run: run, Group: "geo", Syntax: syntax, Cost: cost}
 	}
@@ -48,13 +48,13 @@ func geoSearchCommands() []*command.Row {
 		about(row("geosearchstore", -8, command.Write|command.DenyOOM, command.FromTo(command.OW|command.Updates, command.RO|command.Reads), "destination:key0 source:key1 "+shape+"[STOREDIST]", cmdGEOSEARCHSTORE),
 			"6.2.0", "Stores the members within a circle, a box or a polygon as another sorted set.", command.Deprecation{}, upperCame, polygonCame),
 		about(storing(row("georadius", -6, command.Write|command.DenyOOM, storedBehind(6), "key:key0 longitude:double latitude:double "+near+anyNew+store, cmdGEORADIUS)),
-			"3.2.0", around, command.Deprecation{"6.2.0", byPoint}, anyCame, upperCame),
+			"3.2.0", around, command.Deprecation{Since: "6.2.0", Instead: byPoint}, anyCame, upperCame),
 		about(row("georadius_ro", -6, command.ReadOnly, source, "key:key0 longitude:double latitude:double "+near+anyNew, cmdGEORADIUS),
-			"3.2.10", around, command.Deprecation{"6.2.0", "`GEOSEARCH` with the `BYRADIUS` argument"}, anyCame),
+			"3.2.10", around, command.Deprecation{Since: "6.2.0", Instead: "`GEOSEARCH` with the `BYRADIUS` argument"}, anyCame),
 		about(storing(row("georadiusbymember", -5, command.Write|command.DenyOOM, storedBehind(5), "key:key0 member "+near+anyOld+store, cmdGEORADIUSBYMEMBER)),
-			"3.2.0", aroundM, command.Deprecation{"6.2.0", byBoth}, upperCame),
+			"3.2.0", aroundM, command.Deprecation{Since: "6.2.0", Instead: byBoth}, upperCame),
 		about(row("georadiusbymember_ro", -5, command.ReadOnly, source, "key:key0 member "+near+anyOld, cmdGEORADIUSBYMEMBER),
-			"3.2.10", aroundM, command.Deprecation{"6.2.0", "`GEOSEARCH` with the `BYRADIUS` and `FROMMEMBER` arguments"}),
+			"3.2.10", aroundM, command.Deprecation{Since: "6.2.0", Instead: "`GEOSEARCH` with the `BYRADIUS` and `FROMMEMBER` arguments"}),
 	}
 }
 

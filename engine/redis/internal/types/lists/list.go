@@ -45,13 +45,13 @@ func commands() []*command.Row {
 
 func pushRow(name, since, many, sum string, run func(*command.Context) error) *command.Row {
 	return &command.Row{Name: name, Arity: -3, Flags: command.Write | command.DenyOOM | command.Fast, Cats: command.CatList, Keys: command.OneKey(command.RW | command.Inserts), Run: run,
-		Group: "list", Since: since, Syntax: "key:key0 element...", Past: []command.Change{{many, "Several elements at once."}},
+		Group: "list", Since: since, Syntax: "key:key0 element...", Past: []command.Change{{Version: many, What: "Several elements at once."}},
 		Cost: "O(N), N being the number of elements added", Sum: sum}
 }
 
 func popRow(name, sum string, run func(*command.Context) error) *command.Row {
 	return &command.Row{Name: name, Arity: -2, Flags: command.Write | command.Fast, Cats: command.CatList, Keys: command.OneKey(command.RW | command.Reads | command.Deletes), Run: run,
-		Group: "list", Since: "1.0.0", Syntax: "key:key0 [count:int]^6.2.0", Past: []command.Change{{"6.2.0", "The `count` argument."}},
+		Group: "list", Since: "1.0.0", Syntax: "key:key0 [count:int]^6.2.0", Past: []command.Change{{Version: "6.2.0", What: "The `count` argument."}},
 		Cost: "O(N), N being the number of elements taken", Sum: sum}
 }
 

@@ -10,7 +10,7 @@ import (
 
 func blockCommands() []*command.Row {
 	last := []command.KeySpec{{Access: command.RW | command.Reads | command.Deletes, First: 1, Last: -2, Step: 1}}
-	float := []command.Change{{"6.0.0", "The timeout may be fractional."}}
+	float := []command.Change{{Version: "6.0.0", What: "The timeout may be fractional."}}
 	pop := func(name, sum string, run func(*command.Context) error) *command.Row {
 		return &command.Row{Name: name, Arity: -3, Flags: command.Write | command.Blocking | command.Brief, Cats: command.CatList, Keys: last, Run: run, Ready: hasList,
 			Group: "list", Since: "2.0.0", Syntax: "key:key0... timeout:double", Past: float, Cost: "O(N), N being the number of keys", Sum: sum}
@@ -25,7 +25,7 @@ func blockCommands() []*command.Row {
 		pop("blpop", "Pops the first element of the first non-empty list, blocking until one is available.", cmdBLPOP),
 		pop("brpop", "Pops the last element of the first non-empty list, blocking until one is available.", cmdBRPOP),
 		{Name: "brpoplpush", Arity: 4, Flags: command.Write | command.DenyOOM | command.Blocking, Cats: command.CatList, Keys: command.FromTo(command.RW|command.Reads|command.Deletes, command.RW|command.Inserts), Run: cmdBRPOPLPUSH, Ready: hasList,
-			Group: "list", Since: "2.2.0", Syntax: "source:key0 destination:key1 timeout:double", Past: float, Gone: command.Deprecation{"6.2.0", "`BLMOVE` with the `RIGHT` and `LEFT` arguments"},
+			Group: "list", Since: "2.2.0", Syntax: "source:key0 destination:key1 timeout:double", Past: float, Gone: command.Deprecation{Since: "6.2.0", Instead: "`BLMOVE` with the `RIGHT` and `LEFT` arguments"},
 			Cost: "O(1)", Sum: "Moves the last element of one list to the head of another, blocking until one is available."},
 	}
 }

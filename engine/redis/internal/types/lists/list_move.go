@@ -18,7 +18,7 @@ func lmoveRow() *command.Row {
 
 func rpoplpushRow() *command.Row {
 	return &command.Row{Name: "rpoplpush", Arity: 3, Flags: command.Write | command.DenyOOM, Cats: command.CatList, Keys: command.FromTo(command.RW|command.Reads|command.Deletes, command.RW|command.Inserts), Run: cmdRPOPLPUSH,
-		Group: "list", Since: "1.2.0", Syntax: "source:key0 destination:key1", Gone: command.Deprecation{"6.2.0", "`LMOVE` with the `RIGHT` and `LEFT` arguments"},
+		Group: "list", Since: "1.2.0", Syntax: "source:key0 destination:key1", Gone: command.Deprecation{Since: "6.2.0", Instead: "`LMOVE` with the `RIGHT` and `LEFT` arguments"},
 		Cost: "O(1)", Sum: "Moves the last element of one list to the head of another."}
 }
 

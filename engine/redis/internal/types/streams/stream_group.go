@@ -16,9 +16,9 @@ func streamGroupRow() *command.Row {
 	}
 	const idSyntax = ` id:<id | new_id="$">`
 	create := sub("create", -5, command.DenyOOM, command.RW|command.Inserts, "5.0.0", idSyntax+` [MKSTREAM] ["ENTRIESREAD" entries_read:int]`, "Creates a consumer group.", cmdXGROUPCREATE)
-	create.Past = []command.Change{{"7.0.0", "`ENTRIESREAD`."}}
+	create.Past = []command.Change{{Version: "7.0.0", What: "`ENTRIESREAD`."}}
 	setid := sub("setid", -5, 0, command.RW|command.Updates, "5.0.0", idSyntax+` ["ENTRIESREAD" entries_read:int]`, "Sets the last delivered ID of a consumer group.", cmdXGROUPSETID)
-	setid.Past = []command.Change{{"7.0.0", "`ENTRIESREAD`."}}
+	setid.Past = []command.Change{{Version: "7.0.0", What: "`ENTRIESREAD`."}}
 	destroy := sub("destroy", 4, 0, command.RW|command.Deletes, "5.0.0", "", "Deletes a consumer group.", cmdXGROUPDESTROY)
 	destroy.Cost = "O(N), N being the number of its pending entries"
 	return &command.Row{Name: "xgroup", Arity: -2, Group: "stream", Since: "5.0.0", Cost: "Depends on the subcommand.", Sum: "Commands for consumer groups.", Subs: []*command.Row{

@@ -14,14 +14,14 @@ func streamInfoRow() *command.Row {
 			Cost: "O(1)", Sum: sum, Run: run}
 	}
 	consumers := sub("consumers", 4, " groupname", "Lists the consumers of a group.", cmdXINFOCONSUMERS)
-	consumers.Tips, consumers.Past = []string{"nondeterministic_output"}, []command.Change{{"7.2.0", "The field `inactive`, and `idle` counts attempts that got nothing."}}
+	consumers.Tips, consumers.Past = []string{"nondeterministic_output"}, []command.Change{{Version: "7.2.0", What: "The field `inactive`, and `idle` counts attempts that got nothing."}}
 	consumers.Cost = "O(N), N being the number of consumers"
 	groups := sub("groups", 3, "", "Lists the groups of a stream.", cmdXINFOGROUPS)
-	groups.Past = []command.Change{{"7.0.0", "The fields `entries-read` and `lag`."}}
+	groups.Past = []command.Change{{Version: "7.0.0", What: "The fields `entries-read` and `lag`."}}
 	groups.Cost = "O(N), N being the number of groups"
 	info := sub("stream", -3, ` ["FULL" full:{["COUNT" count:int]}]`, "Describes a stream.", cmdXINFOSTREAM)
-	info.Past = []command.Change{{"6.0.0", "`FULL`."}, {"7.0.0", "The fields `max-deleted-entry-id`, `entries-added`, `recorded-first-entry-id`, `entries-read` and `lag`."},
-		{"7.2.0", "The fields `active-time` and `seen-time`."}, {"8.6.0", "The fields that begin with `idmp`, `pids` and `iids`."}, {"8.8.0", "The field `nacked-count`."}}
+	info.Past = []command.Change{{Version: "6.0.0", What: "`FULL`."}, {Version: "7.0.0", What: "The fields `max-deleted-entry-id`, `entries-added`, `recorded-first-entry-id`, `entries-read` and `lag`."},
+		{Version: "7.2.0", What: "The fields `active-time` and `seen-time`."}, {Version: "8.6.0", What: "The fields that begin with `idmp`, `pids` and `iids`."}, {Version: "8.8.0", What: "The field `nacked-count`."}}
 	return &command.Row{Name: "xinfo", Arity: -2, Group: "stream", Since: "5.0.0", Cost: "Depends on the subcommand.", Sum: "Commands that describe streams.", Subs: []*command.Row{
 		consumers, groups, info,
 		{Name: "help", Arity: 2, Flags: command.Loading | command.Stale | command.Free, Cats: command.CatStream, Since: "5.0.0", Cost: "O(1)", Sum: "Lists the subcommands.", Run: cmdXINFOHELP},

@@ -14,8 +14,8 @@ import (
 func setRow() *command.Row {
 	return &command.Row{Name: "set", Arity: -3, Flags: command.Write | command.DenyOOM | command.Brief, Cats: command.CatString, Run: cmdSET,
 		Keys: []command.KeySpec{{Notes: "reads only with `GET`", Access: command.RW | command.Reads | command.Updates | command.Variable, First: 1, Step: 1, Exactly: setAccess}},
-		Past: []command.Change{{"2.6.12", "`EX`, `PX`, `NX` and `XX`."}, {"6.0.0", "`KEEPTTL`."}, {"6.2.0", "`GET`, `EXAT` and `PXAT`."},
-			{"7.0.0", "`NX` together with `GET`."}, {"8.1.0", "`IFEQ`, as in Valkey."}, {"8.4.0", "`IFNE`, `IFDEQ` and `IFDNE`."}},
+		Past: []command.Change{{Version: "2.6.12", What: "`EX`, `PX`, `NX` and `XX`."}, {Version: "6.0.0", What: "`KEEPTTL`."}, {Version: "6.2.0", What: "`GET`, `EXAT` and `PXAT`."},
+			{Version: "7.0.0", What: "`NX` together with `GET`."}, {Version: "8.1.0", What: "`IFEQ`, as in Valkey."}, {Version: "8.4.0", What: "`IFNE`, `IFDEQ` and `IFDNE`."}},
 		Group: "string", Since: "1.0.0", Cost: "O(1)", Sum: "Sets a value.",
 		Syntax: `key:key0 value [condition:<NX^2.6.12 | XX^2.6.12 | "IFEQ" comparison-value^8.1.0 | "IFNE" ifne-value^8.4.0 | "IFDEQ" ifdeq-digest:int^8.4.0 | "IFDNE" ifdne-digest:int^8.4.0>] [GET]^6.2.0 [expiration:<"EX" seconds:int^2.6.12 | "PX" milliseconds:int^2.6.12 | ` +
 			`"EXAT" unix-time-seconds:time^6.2.0 | "PXAT" unix-time-milliseconds:time^6.2.0 | KEEPTTL^6.0.0>]`}

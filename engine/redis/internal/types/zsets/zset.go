@@ -10,11 +10,11 @@ import (
 )
 
 func zsetCommands() []*command.Row {
-	many := []command.Change{{"2.4.0", "Several members."}}
-	rankPast := []command.Change{{"7.2.0", "`WITHSCORE`."}}
+	many := []command.Change{{Version: "2.4.0", What: "Several members."}}
+	rankPast := []command.Change{{Version: "7.2.0", What: "`WITHSCORE`."}}
 	return []*command.Row{
 		{Name: "zadd", Arity: -4, Flags: command.Write | command.DenyOOM | command.Fast, Cats: command.CatSortedSet, Keys: command.OneKey(command.RW | command.Updates), Run: cmdZADD,
-			Past:  []command.Change{{"2.4.0", "Several members."}, {"3.0.2", "`XX`, `NX`, `CH` and `INCR`."}, {"6.2.0", "`GT` and `LT`."}},
+			Past:  []command.Change{{Version: "2.4.0", What: "Several members."}, {Version: "3.0.2", What: "`XX`, `NX`, `CH` and `INCR`."}, {Version: "6.2.0", What: "`GT` and `LT`."}},
 			Group: "sorted-set", Since: "1.2.0", Cost: "O(log N) for each member, N being the number of members",
 			Syntax: `key:key0 [condition:<NX | XX>]^3.0.2 [comparison:<GT | LT>]^6.2.0 [change=CH]^3.0.2 [increment=INCR]^3.0.2 score_member:{score:double member}...`,
 			Sum:    "Adds members, or changes their scores."},

@@ -10,7 +10,7 @@ import (
 
 func blockCommands() []*command.Row {
 	last := []command.KeySpec{{Access: command.RW | command.Reads | command.Deletes, First: 1, Last: -2, Step: 1}}
-	float := []command.Change{{"6.0.0", "The timeout may be fractional."}}
+	float := []command.Change{{Version: "6.0.0", What: "The timeout may be fractional."}}
 	zpop := func(name, sum string, run func(*command.Context) error) *command.Row {
 		return &command.Row{Name: name, Arity: -3, Flags: command.Write | command.Blocking | command.Fast, Cats: command.CatSortedSet, Keys: last, Run: run, Ready: hasSorted,
 			Group: "sorted-set", Since: "5.0.0", Syntax: "key:key0... timeout:double", Past: float, Cost: "O(log N) for N members", Sum: sum}
