@@ -1,0 +1,90 @@
+//go:build linux
+
+// Which function answers which action of the API.
+
+package actions
+
+import (
+	"context"
+	"maps"
+
+	"github.com/cachesrv/cachesrv/service/api"
+	"github.com/cachesrv/cachesrv/service/internal/state"
+)
+
+// ElastiCache are all that the service can do. Others are answered by package api.
+func ElastiCache(s *state.State) api.Table {
+	return api.Table{
+		"CreateReplicationGroup":           handle(s, createReplicationGroup),
+		"ModifyReplicationGroup":           handle(s, modifyReplicationGroup),
+		"DeleteReplicationGroup":           handle(s, deleteReplicationGroup),
+		"DescribeReplicationGroups":        handle(s, describeReplicationGroups),
+		"IncreaseReplicaCount":             handle(s, increaseReplicaCount),
+		"DecreaseReplicaCount":             handle(s, decreaseReplicaCount),
+		"TestFailover":                     handle(s, testFailover),
+		"ListAllowedNodeTypeModifications": handle(s, listAllowedNodeTypeModifications),
+
+		"RestoreReplicationGroupToPointInTime": handle(s, restoreReplicationGroupToPointInTime),
+		"SwitchEngine":                         handle(s, switchEngine),
+
+		"CreateCacheCluster":                       handle(s, createCacheCluster),
+		"ModifyCacheCluster":                       handle(s, modifyCacheCluster),
+		"DeleteCacheCluster":                       handle(s, deleteCacheCluster),
+		"ModifyReplicationGroupShardConfiguration": handle(s, modifyReplicationGroupShardConfiguration),
+		"TestMigration":                            handle(s, testMigration),
+		"StartMigration":                           handle(s, startMigration),
+		"CompleteMigration":                        handle(s, completeMigration),
+		"RebootCacheCluster":                       handle(s, rebootCacheCluster),
+		"DescribeCacheClusters":                    handle(s, describeCacheClusters),
+
+		"CreateSnapshot":    handle(s, createSnapshot),
+		"CopySnapshot":      handle(s, copySnapshot),
+		"DeleteSnapshot":    handle(s, deleteSnapshot),
+		"DescribeSnapshots": handle(s, describeSnapshots),
+
+		"CreateCacheParameterGroup":       handle(s, createCacheParameterGroup),
+		"ModifyCacheParameterGroup":       handle(s, modifyCacheParameterGroup),
+		"ResetCacheParameterGroup":        handle(s, resetCacheParameterGroup),
+		"DeleteCacheParameterGroup":       handle(s, deleteCacheParameterGroup),
+		"DescribeCacheParameterGroups":    handle(s, describeCacheParameterGroups),
+		"DescribeCacheParameters":         handle(s, describeCacheParameters),
+		"DescribeEngineDefaultParameters": handle(s, describeEngineDefaultParameters),
+		"DescribeCacheEngineVersions":     handle(s, describeCacheEngineVersions),
+
+		"CreateUser":    handle(s, createUser),
+		"ModifyUser":    handle(s, modifyUser),
+		"DeleteUser":    handle(s, deleteUser),
+		"DescribeUsers": handle(s, describeUsers),
+
+		"CreateUserGroup":    handle(s, createUserGroup),
+		"ModifyUserGroup":    handle(s, modifyUserGroup),
+		"DeleteUserGroup":    handle(s, deleteUserGroup),
+		"DescribeUserGroups": handle(s, describeUserGroups),
+
+		"AllowNetworks":           handle(s, allowNetworks),
+		"DescribeAllowedNetworks": handle(s, describeAllowedNetworks),
+		"DescribeHosts":           handle(s, describeHosts),
+
+		"CreateCacheSubnetGroup":    handle(s, createCacheSubnetGroup),
+		"ModifyCacheSubnetGroup":    handle(s, modifyCacheSubnetGroup),
+		"DeleteCacheSubnetGroup":    handle(s, deleteCacheSubnetGroup),
+		"DescribeCacheSubnetGroups": handle(s, describeCacheSubnetGroups),
+
+		"AddTagsToResource":      handle(s, addTagsToResource),
+		"RemoveTagsFromResource": handle(s, removeTagsFromResource),
+		"ListTagsForResource":    handle(s, listTagsForResource),
+		"DescribeEvents":         handle(s, describeEvents),
+	}
+}
+
+// CloudWatch are what the service can do of CloudWatch's API.
+func CloudWatch(s *state.State) api.Table {
+	table := s.MetricQueries().Actions()
+	maps.Copy(table, s.Alarms.Actions())
+	return table
+}
+
+// handle binds an action to the service's state.
+func handle[In, Out any](s *state.State, f func(context.Context, *state.State, *In) (*Out, error)) api.Handler {
+	return api.Handle(func(ctx context.Context, in *In) (*Out, error) { return f(ctx, s, in) })
+}

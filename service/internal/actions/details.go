@@ -1,0 +1,112 @@
+//go:build linux
+
+// What groups and clusters are created with alike.
+
+package actions
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/cachesrv/cachesrv/service/api"
+	"github.com/cachesrv/cachesrv/service/internal/parameters"
+	"github.com/cachesrv/cachesrv/service/internal/records"
+	"github.com/cachesrv/cachesrv/service/internal/state"
+)
+
+// details are what groups and clusters are created with alike.
+type details struct {
+	version, nodeType, parameters     string
+	tags                              []api.Tag
+	retention                         *int
+	snapshotWindow, maintenanceWindow string
+	minorUpgrades                     *bool
+	subnetGroup, topic                string
+	securityGroups                    []string
+}
+
+func groupDetails(in *api.CreateReplicationGroupInput) *details {
+	return &details{
+		version: in.EngineVersion, nodeType: in.CacheNodeType, parameters: in.CacheParameterGroupName, tags: in.Tags,
+		retention: in.SnapshotRetentionLimit, snapshotWindow: in.SnapshotWindow, maintenanceWindow: in.PreferredMaintenanceWindow, minorUpgrades: in.AutoMinorVersionUpgrade,
+		subnetGroup: in.CacheSubnetGroupName, securityGroups: in.SecurityGroupIds, topic: in.NotificationTopicArn,
+	}
+}
+
+func clusterDetails(in *api.CreateCacheClusterInput) *details {
+	return &details{
+		version: in.EngineVersion, nodeType: in.CacheNodeType, parameters: in.CacheParameterGroupName, tags: in.Tags,
+		retention: in.SnapshotRetentionLimit, snapshotWindow: in.SnapshotWindow, maintenanceWindow: in.PreferredMaintenanceWindow, minorUpgrades: in.AutoMinorVersionUpgrade,
+		subnetGroup: in.CacheSubnetGroupName, securityGroups: in.SecurityGroupIds, topic: in.NotificationTopicArn,
+	}
+}
+
+// setDetails checks the details of a new cache and writes them into its record.
+func setDetails(s *state.State, c *records.Cache, d *details) error {
+	if d.nodeType == "" {
+		return api.InvalidParameterCombinationException.New("CacheNodeType is required, for example cache.t4g.micro")
+	}
+	if c.Port < 1 || c.Port > 65535 {
+		return api.InvalidParameterValueException.New("%d is not a valid port", c.Port)
+	}
+	v, err := parameters.VersionOf(c.Engine, d.version)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(checkAccess(s, d.securityGroups, d.subnetGroup), checkTopic(s, d.topic)); err != nil {
+		return err
+	}
+	if c.Memory, err = memoryOf(s, d.nodeType); err != nil {
+		return err
+	}
+	if c.Parameters, err = parametersFor(s, d.parameters, v); err != nil {
+		return err
+	}
+	if (c.Cluster || c.Compatible) && d.parameters == "" {
+		c.Parameters += parameters.ClusterSuffix
+	}
+	c.Version, c.NodeType, c.Status, c.Created = v.Displayed(d.version), d.nodeType, records.StatusCreating, time.Now().UTC()
+	if err := setWindows(c, d.retention, d.snapshotWindow, d.maintenanceWindow); err != nil {
+		return err
+	}
+	c.Secret, c.Defaults = rand.Text(), parameters.CurrentDefaults
+	c.MinorUpgrades, c.SubnetGroup, c.SecurityGroups, c.Topic = value(d.minorUpgrades, true), strings.ToLower(d.subnetGroup), d.securityGroups, d.topic
+	c.Tags, err = tagsOf(d.tags)
+	return err
+}
+
+// setSourceSnapshot has a new cache begin with a snapshot's data, and with what it was made of where nothing else is asked for.
+func setSourceSnapshot(s *state.State, c *records.Cache, name string, d *details) error {
+	if name == "" {
+		return nil
+	}
+	if len(c.FromFiles) > 0 {
+		return api.InvalidParameterCombinationException.New("Use SnapshotName or SnapshotArns, not both")
+	}
+	r, err := findSnapshot(s, name)
+	if err != nil {
+		return err
+	}
+	if len(r.Of.Shards) > 1 && !c.Cluster {
+		return api.InvalidParameterCombinationException.New("Snapshot %s has %d node groups and requires cluster mode", r.Name, len(r.Of.Shards))
+	}
+	if r.Of.AtRest {
+		if c.AtRest = true; c.Key == "" {
+			c.Key, c.KeyInherited = r.Of.Key, true
+		}
+	}
+	c.FromSnapshot, d.nodeType = r.Name, cmp.Or(d.nodeType, r.Of.NodeType)
+	c.Rewrite = c.Cluster || r.Of.Cluster && r.Of.Shards[0].ID != "0001" || c.AtRest != r.Of.AtRest || c.AtRest && s.KeyFile(c) != s.KeyFile(r.Of)
+	return nil
+}
+
+// snapshotEngine is the engine that a snapshot was made of; "": there is no such snapshot.
+func snapshotEngine(s *state.State, snapshot string) string {
+	if r := s.Snapshots().Rows[strings.ToLower(snapshot)]; r != nil {
+		return r.Of.Engine
+	}
+	return ""
+}

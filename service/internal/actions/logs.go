@@ -1,0 +1,81 @@
+//go:build linux
+
+// The configuration of log delivery, and the actions of CloudWatch Logs.
+
+package actions
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/cachesrv/cachesrv/service/api"
+	"github.com/cachesrv/cachesrv/service/internal/records"
+	"github.com/cachesrv/cachesrv/service/internal/state"
+	"github.com/cachesrv/cachesrv/service/logs"
+)
+
+var logGroup = regexp.MustCompile(`^[A-Za-z0-9_./#-]{1,512}$`)
+
+// setLogs changes what is delivered of a cache's logs.
+func setLogs(s *state.State, c *records.Cache, wanted []api.LogDeliveryConfigurationRequest) error {
+	for _, w := range wanted {
+		if !c.Kind().LogDelivery {
+			return api.InvalidParameterCombinationException.New("Log delivery is supported only for redis and valkey")
+		}
+		if w.LogType == "" {
+			return api.InvalidParameterValueException.New("LogType is required: slow-log or engine-log")
+		}
+		d := records.LogDelivery{Log: w.LogType, JSON: w.LogFormat == "json"}
+		if value(w.Enabled, true) {
+			if w.DestinationType != "cloudwatch-logs" {
+				return api.InvalidParameterValueException.New("The only supported destination is cloudwatch-logs, whose log groups are directories in %s; %q is not supported", s.LogDir(""), w.DestinationType)
+			}
+			if w.DestinationDetails != nil && w.DestinationDetails.CloudWatchLogsDetails != nil {
+				d.Group = w.DestinationDetails.CloudWatchLogsDetails.LogGroup
+			}
+			if !logGroup.MatchString(d.Group) || slices.Contains(strings.Split(d.Group, "/"), "..") {
+				return api.InvalidParameterValueException.New("%q is not a valid log group name", d.Group)
+			}
+		}
+		c.Logs = slices.DeleteFunc(c.Logs, func(old records.LogDelivery) bool { return old.Log == d.Log })
+		if d.Group != "" {
+			c.Logs = append(c.Logs, d)
+		}
+	}
+	return nil
+}
+
+// renderLogDelivery is what callers see of it.
+func renderLogDelivery(s *state.State, c *records.Cache) []api.LogDeliveryConfiguration {
+	list := []api.LogDeliveryConfiguration{}
+	for _, d := range c.Logs {
+		out := api.LogDeliveryConfiguration{LogType: d.Log, DestinationType: "cloudwatch-logs", LogFormat: "text", Status: "active",
+			DestinationDetails: &api.DestinationDetails{CloudWatchLogsDetails: &api.CloudWatchLogsDestinationDetails{LogGroup: d.Group}}}
+		if d.JSON {
+			out.LogFormat = "json"
+		}
+		if trouble := s.Observed.LogError(records.KeyOf(c)); trouble != "" {
+			out.Status, out.Message = "error", trouble
+		}
+		list = append(list, out)
+	}
+	return list
+}
+
+// Logs are what the service can do of CloudWatch Logs' API: read what was delivered.
+func Logs(s *state.State) api.Table {
+	r := &logs.Reader{Dir: s.LogDir(""), ARN: func(group string) string {
+		return strings.Join([]string{"arn:aws:logs", s.Options.Region, state.Account, "log-group", group}, ":")
+	}, Groups: func() (list []string) {
+
+		for _, c := range s.Caches() {
+			for _, d := range c.Logs {
+				list = append(list, d.Group)
+			}
+		}
+		slices.Sort(list)
+		return slices.Compact(list)
+	}}
+	return r.Actions()
+}

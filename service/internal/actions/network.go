@@ -1,0 +1,117 @@
+//go:build linux
+
+// Networks under a name, as `cachesrv service allow` makes them. They are what the security groups and subnets of callers stand for, and say who may connect to a cache.
+
+package actions
+
+import (
+	"cmp"
+	"context"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/cachesrv/cachesrv/config"
+	"github.com/cachesrv/cachesrv/service/api"
+	"github.com/cachesrv/cachesrv/service/internal/records"
+	"github.com/cachesrv/cachesrv/service/internal/state"
+)
+
+const maxRanges = 100 // of a name: a cache has up to five
+
+// allowNetworks records which networks a name stands for from now on; none: the name is forgotten.
+func allowNetworks(_ context.Context, s *state.State, in *api.AllowNetworksInput) (_ *api.AllowNetworksOutput, err error) {
+	name, err := nameOf("Name", in.Name, 255)
+	if err != nil {
+		return nil, err
+	}
+	if len(in.Networks) > maxRanges {
+		return nil, api.InvalidParameterValueException.New("A security group can have at most %d networks, not %d", maxRanges, len(in.Networks))
+	}
+	n := &records.Network{Name: name}
+	for _, word := range in.Networks {
+		p, err := config.ParseNetwork(word)
+		if err != nil {
+			return nil, api.InvalidParameterValueException.New("%v", err)
+		}
+		n.Networks = append(n.Networks, rangeOf(p))
+	}
+	s = s.Begin()
+	defer s.End(&err)
+	out := &api.AllowNetworksOutput{}
+	if len(n.Networks) == 0 {
+		err = removeNetwork(s, name)
+	} else if err = s.Networks().Put(name, n); err == nil {
+		out.AllowedNetworks = append(out.AllowedNetworks, renderNetwork(s, n))
+	}
+	return out, err
+}
+
+// rangeOf writes a network, and a single address as such.
+func rangeOf(p netip.Prefix) string {
+	if p.IsSingleIP() {
+		return p.Addr().String()
+	}
+	return p.String()
+}
+
+// removeNetwork removes a name that no cache has for a security group: everybody would be let in.
+func removeNetwork(s *state.State, name string) error {
+	if s.Networks().Rows[name] == nil {
+		return api.InvalidParameterValueException.New("Security group %s not found", name)
+	}
+	if users := limitedBy(s, name); len(users) > 0 {
+		return api.InvalidParameterCombinationException.New("Security group %s is in use by %s: assign another security group first", name, strings.Join(users, ", "))
+	}
+	return s.Networks().Remove(name)
+}
+
+func describeAllowedNetworks(_ context.Context, s *state.State, in *api.DescribeAllowedNetworksInput) (*api.DescribeAllowedNetworksOutput, error) {
+	name := strings.ToLower(in.Name)
+	s = s.Pin()
+	out := &api.DescribeAllowedNetworksOutput{}
+	for _, n := range s.Networks().All() {
+		if name == "" || name == n.Name {
+			out.AllowedNetworks = append(out.AllowedNetworks, renderNetwork(s, n))
+		}
+	}
+	if name != "" && len(out.AllowedNetworks) == 0 {
+		return nil, api.InvalidParameterValueException.New("Security group %s not found", in.Name)
+	}
+	return out, nil
+}
+
+func renderNetwork(s *state.State, n *records.Network) api.AllowedNetworks {
+	return api.AllowedNetworks{Name: n.Name, Networks: n.Networks, UsedBy: limitedBy(s, n.Name)}
+}
+
+// limitedBy are the caches to which a name's networks may connect.
+func limitedBy(s *state.State, name string) (list []string) {
+	for _, c := range s.Caches() {
+		if slices.ContainsFunc(s.NetworkRules().LimitsOf(c), func(n *records.Network) bool { return n.Name == name }) {
+			list = append(list, c.ID)
+		}
+	}
+	return list
+}
+
+// checkTopic refuses a topic that nobody would ever be told by.
+func checkTopic(s *state.State, arn string) error {
+	if arn != "" && s.TopicOf(arn) == nil {
+		return api.InvalidParameterValueException.New("Topic %s not found. Create it with: cachesrv aws sns create-topic --name NAME", arn)
+	}
+	return nil
+}
+
+// checkAccess refuses security groups that nobody has given networks to, and a subnet group that is not there: the caller would think that they protect the cache.
+func checkAccess(s *state.State, securityGroups []string, subnetGroup string) error {
+	for _, id := range securityGroups {
+		if s.Networks().Rows[strings.ToLower(id)] == nil {
+			return api.InvalidParameterValueException.New("Security group %s not found. Create it for your clients' networks with: cachesrv service allow %s 10.0.0.0/8", id, cmp.Or(strings.ToLower(id), "NAME"))
+		}
+	}
+	if subnetGroup != "" && findSubnetGroup(s, strings.ToLower(subnetGroup)) == nil {
+		return subnetGroupNotFound(subnetGroup)
+	}
+	return nil
+}

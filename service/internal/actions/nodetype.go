@@ -1,0 +1,129 @@
+//go:build linux
+
+// Node types: how much memory a node has by the name of its type.
+
+package actions
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/cachesrv/cachesrv/config"
+	"github.com/cachesrv/cachesrv/config/bom"
+	"github.com/cachesrv/cachesrv/service/api"
+	"github.com/cachesrv/cachesrv/service/internal/records"
+	"github.com/cachesrv/cachesrv/service/internal/state"
+	"github.com/cachesrv/cachesrv/service/nodetype"
+)
+
+// nodeTypesFile is the operator's own table, in the service's directory: a name and a size a line. It is read whenever a type is asked for.
+const nodeTypesFile = "node-types"
+
+// loadNodeTypes gives the memory of every type in bytes. The operator's table takes precedence.
+func loadNodeTypes(s *state.State) (map[string]int64, error) {
+	all := map[string]int64{}
+	for name, memory := range nodetype.Memory() {
+		all[name] = int64(memory * (1 << 30))
+	}
+	path := filepath.Join(s.Options.Dir, nodeTypesFile)
+	lines, err := bom.ReadLines(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return all, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, line := range lines {
+		text, _, _ := strings.Cut(line.Text, "#")
+		words := strings.Fields(text)
+		if len(words) != 2 {
+			return nil, fmt.Errorf("%s:%d: expected a name and a size, such as: cache.r6g.large 256mb", path, line.Number)
+		}
+		size, ok := config.ParseMemory(words[1])
+		if !ok || size < smallestNode {
+			return nil, fmt.Errorf("%s:%d: %q is not a size of at least %d MB", path, line.Number, words[1], smallestNode>>20)
+		}
+		all[words[0]] = size
+	}
+	return all, nil
+}
+
+const smallestNode = 8 << 20
+
+// memoryOf is what a node of a type has, or the API's error.
+func memoryOf(s *state.State, nodeType string) (int64, error) {
+	all, err := loadNodeTypes(s)
+	if err != nil {
+		return 0, api.InvalidParameterValueException.New("The table of node types cannot be read: %v", err)
+	}
+	size, known := all[nodeType]
+	if !known {
+		return 0, api.InvalidParameterValueException.New("%s is not a valid node type; define custom types in %s", nodeType, filepath.Join(s.Options.Dir, nodeTypesFile))
+	}
+	return size, nil
+}
+
+// checkMemory refuses what is more than the machine has left.
+func checkMemory(s *state.State, more int64) error {
+	given := int64(0)
+	for _, c := range s.Caches() {
+		given += c.Memory * int64(c.NodeCount())
+	}
+	if all := s.TotalMemory(); given+more <= all || all == 0 || more <= 0 {
+		return nil
+	}
+	return api.InsufficientCacheClusterCapacityFault.New("This machine has %s of memory, of which %s is already allocated to caches, and %s more was requested. "+
+		"Smaller node types can be defined in %s", state.Gib(s.TotalMemory()), state.Gib(given), state.Gib(more), filepath.Join(s.Options.Dir, nodeTypesFile))
+}
+
+// checkMemoryFor is room for so many nodes beside those that c has by now, of which its record may not know.
+func checkMemoryFor(s *state.State, c *records.Cache, more int) error {
+	if old := s.TableOf(c.Group).Rows[c.ID]; old != nil {
+		more -= old.NodeCount()
+	}
+	return checkMemory(s, c.Memory*int64(c.NodeCount()+more))
+}
+
+// otherTypes are the types above and below one, by memory.
+func otherTypes(s *state.State, memory int64) (up, down []string, err error) {
+	all, err := loadNodeTypes(s)
+	if err != nil {
+		return nil, nil, err
+	}
+	for name, size := range all {
+		if size > memory {
+			up = append(up, name)
+		} else if size < memory {
+			down = append(down, name)
+		}
+	}
+	slices.Sort(up)
+	slices.Sort(down)
+	return up, down, nil
+}
+
+func listAllowedNodeTypeModifications(_ context.Context, s *state.State, in *api.ListAllowedNodeTypeModificationsInput) (*api.ListAllowedNodeTypeModificationsOutput, error) {
+	if (in.CacheClusterId == "") == (in.ReplicationGroupId == "") {
+		return nil, api.InvalidParameterCombinationException.New("Specify a cache cluster or a replication group")
+	}
+	s = s.Pin()
+	c := s.Groups().Rows[strings.ToLower(in.ReplicationGroupId)]
+	if in.ReplicationGroupId != "" && c == nil {
+		return nil, state.GroupNotFound(in.ReplicationGroupId)
+	}
+	if c == nil {
+		if c, _ = clusterNamed(s, in.CacheClusterId); c == nil {
+			return nil, clusterNotFound(in.CacheClusterId)
+		}
+	}
+	up, down, err := otherTypes(s, c.Memory)
+	if err != nil {
+		return nil, err
+	}
+	return &api.ListAllowedNodeTypeModificationsOutput{ScaleUpModifications: up, ScaleDownModifications: down}, nil
+}

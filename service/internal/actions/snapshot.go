@@ -1,0 +1,266 @@
+//go:build linux
+
+// Snapshots, as callers make and see them.
+
+package actions
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+
+	"github.com/cachesrv/cachesrv/service/api"
+	"github.com/cachesrv/cachesrv/service/internal/backups"
+	"github.com/cachesrv/cachesrv/service/internal/records"
+	"github.com/cachesrv/cachesrv/service/internal/state"
+)
+
+func createSnapshot(_ context.Context, s *state.State, in *api.CreateSnapshotInput) (_ *api.CreateSnapshotOutput, err error) {
+	name, err := nameOf("SnapshotName", in.SnapshotName, 255)
+	if err != nil {
+		return nil, err
+	}
+	tags, err := tagsOf(in.Tags)
+	if err != nil {
+		return nil, err
+	}
+	if in.ReplicationGroupId == "" && in.CacheClusterId == "" {
+		return nil, api.InvalidParameterCombinationException.New("Specify a replication group or a cache cluster")
+	}
+	s = s.Begin()
+	defer s.End(&err)
+	c := s.Groups().Rows[strings.ToLower(in.ReplicationGroupId)]
+	if in.ReplicationGroupId != "" && c == nil {
+		return nil, state.GroupNotFound(in.ReplicationGroupId)
+	}
+	if in.CacheClusterId != "" {
+		of, _ := clusterNamed(s, in.CacheClusterId)
+		if of == nil {
+			return nil, clusterNotFound(in.CacheClusterId)
+		}
+		if c != nil && of != c {
+			return nil, api.InvalidParameterCombinationException.New("%s is not a node of %s", in.CacheClusterId, c.ID)
+		}
+		c = of
+	}
+	if err := sameKey(s, c, in.KmsKeyId); err != nil {
+		return nil, err
+	}
+	r := &records.Snapshot{Name: name, Source: records.SourceManual, Of: c, Tags: tags}
+	if err := checkNewSnapshot(s, r); err != nil {
+		return nil, err
+	}
+	if c.Status != records.StatusAvailable {
+		if c.Group {
+			return nil, busyGroup(c)
+		}
+		return nil, busyCluster(c)
+	}
+	if err := backups.RecordSnapshot(s, r); err != nil {
+		return nil, err
+	}
+	if _, err := s.ChangeCache(c.Group, c.ID, func(c *records.Cache) error {
+		c.Status = records.StatusSnapshotting
+		return nil
+	}); err != nil {
+		return nil, err
+	}
+	backups.StartSave(s, r)
+	return &api.CreateSnapshotOutput{Snapshot: renderSnapshot(s, r)}, nil
+}
+
+// sameKey refuses a key for a snapshot that is not its cache's.
+func sameKey(s *state.State, c *records.Cache, key string) error {
+	if key == "" || c.AtRest && s.KeyFile(&records.Cache{CacheSpec: records.CacheSpec{Key: key}}) == s.KeyFile(c) {
+		return nil
+	}
+	return unsupported("a snapshot with a different encryption key than its cache")
+}
+
+// checkNewSnapshot refuses a snapshot that cannot be.
+func checkNewSnapshot(s *state.State, r *records.Snapshot) error {
+	if s.Snapshots().Rows[r.Name] != nil {
+		return api.SnapshotAlreadyExistsFault.New("Snapshot %s already exists.", r.Name)
+	}
+	if !r.Of.Kind().Persistent {
+		return api.SnapshotFeatureNotSupportedFault.New("Snapshots are not available for the engine memcached")
+	}
+	return nil
+}
+
+// renderSnapshot is a snapshot as callers see it.
+func renderSnapshot(s *state.State, r *records.Snapshot) *api.Snapshot {
+	c := r.Of
+	out := &api.Snapshot{
+		SnapshotName: r.Name, SnapshotStatus: r.Status, SnapshotSource: r.Source, ARN: s.ARN("snapshot", r.Name), CacheNodeType: c.NodeType, Engine: c.Engine, EngineVersion: c.Version,
+		PreferredMaintenanceWindow: c.MaintenanceWindow, Port: new(c.Port), CacheParameterGroupName: c.Parameters, CacheSubnetGroupName: c.SubnetGroup, AutoMinorVersionUpgrade: c.MinorUpgrades,
+		SnapshotRetentionLimit: new(c.SnapshotRetention), SnapshotWindow: c.SnapshotWindow, NumNodeGroups: new(len(c.Shards)), AutomaticFailover: enabled(c.AutomaticFailover),
+		CacheClusterCreateTime: c.Created, DataTiering: "disabled", TopicArn: c.Topic, VpcId: localVPC,
+	}
+	if c.Group {
+		out.ReplicationGroupId, out.ReplicationGroupDescription = c.ID, c.Description
+	} else {
+		out.CacheClusterId, out.NumCacheNodes, out.PreferredAvailabilityZone = c.ID, new(1), c.Shards[0].Nodes[0].Zone
+	}
+	for _, sh := range c.Shards {
+		n := sh.Node(sh.Primary)
+		out.NodeSnapshots = append(out.NodeSnapshots, api.NodeSnapshot{CacheClusterId: n.ID, NodeGroupId: sh.ID, CacheNodeId: "0001", CacheSize: fmt.Sprintf("%d MB", (r.Sizes[sh.ID]+1<<20-1)>>20),
+			CacheNodeCreateTime: n.Created, SnapshotCreateTime: r.Created})
+	}
+	return out
+}
+
+// renderShardConfiguration says how a shard could be made anew.
+func renderShardConfiguration(sh *records.Shard) *api.NodeGroupConfiguration {
+	g := &api.NodeGroupConfiguration{NodeGroupId: sh.ID, Slots: sh.Slots, ReplicaCount: new(len(sh.Nodes) - 1)}
+	for _, n := range sh.Nodes {
+		if n.ID == sh.Primary {
+			g.PrimaryAvailabilityZone = n.Zone
+		} else {
+			g.ReplicaAvailabilityZones = append(g.ReplicaAvailabilityZones, n.Zone)
+		}
+	}
+	return g
+}
+
+func describeSnapshots(_ context.Context, s *state.State, in *api.DescribeSnapshotsInput) (*api.DescribeSnapshotsOutput, error) {
+	source, known := map[string]string{"": "", "system": records.SourceAutomated, records.SourceAutomated: records.SourceAutomated, "user": records.SourceManual, records.SourceManual: records.SourceManual}[in.SnapshotSource]
+	if !known {
+		return nil, api.InvalidParameterValueException.New("SnapshotSource must be system or user, not %q", in.SnapshotSource)
+	}
+	s = s.Pin()
+	out := &api.DescribeSnapshotsOutput{}
+	is := func(requested, value string) bool { return requested == "" || strings.EqualFold(requested, value) }
+	for _, r := range s.Snapshots().All() {
+		a := renderSnapshot(s, r)
+		if value(in.ShowNodeGroupConfig, false) {
+			for i, sh := range r.Of.Shards {
+				a.NodeSnapshots[i].NodeGroupConfiguration = renderShardConfiguration(sh)
+			}
+		}
+		if is(in.SnapshotName, r.Name) && is(in.ReplicationGroupId, a.ReplicationGroupId) && is(in.CacheClusterId, a.CacheClusterId) && is(source, r.Source) {
+			out.Snapshots = append(out.Snapshots, *a)
+		}
+	}
+	if in.SnapshotName != "" && len(out.Snapshots) == 0 {
+		return nil, state.SnapshotNotFound(in.SnapshotName)
+	}
+	return out, nil
+}
+
+// findSnapshot gives one that is complete.
+func findSnapshot(s *state.State, name string) (*records.Snapshot, error) {
+	r := s.Snapshots().Rows[strings.ToLower(name)]
+	if r == nil {
+		return nil, state.SnapshotNotFound(name)
+	}
+	if r.Status != records.StatusAvailable {
+		return nil, api.InvalidSnapshotStateFault.New("Snapshot %s must be available, but is %s.", name, r.Status)
+	}
+	return r, nil
+}
+
+func copySnapshot(ctx context.Context, s *state.State, in *api.CopySnapshotInput) (*api.CopySnapshotOutput, error) {
+	name, err := nameOf("TargetSnapshotName", in.TargetSnapshotName, 255)
+	if err != nil {
+		return nil, err
+	}
+	tags, err := tagsOf(in.Tags)
+	if err != nil {
+		return nil, err
+	}
+	if in.TargetBucket != "" {
+		if in.KmsKeyId != "" {
+			return nil, unsupported("encrypting snapshots exported to a bucket")
+		}
+		if len(tags) > 0 {
+			return nil, unsupported("tagging snapshots exported to a bucket")
+		}
+		return exportSnapshot(ctx, s, in.SourceSnapshotName, records.Export{Bucket: in.TargetBucket, Name: name})
+	}
+	var c records.Snapshot
+	if err := s.Update(func(s *state.State) error {
+		r, err := findSnapshot(s, in.SourceSnapshotName)
+		if err != nil {
+			return err
+		}
+		if err := sameKey(s, r.Of, in.KmsKeyId); err != nil {
+			return err
+		}
+		c = *r
+		c.Name, c.Source, c.Tags, c.Status, c.CopyOf = name, records.SourceManual, tags, records.StatusCreating, r.Name
+		if err := checkNewSnapshot(s, &c); err != nil {
+			return err
+		}
+		return s.Snapshots().Put(name, &c)
+	}); err != nil {
+		return nil, err
+	}
+	whole, err := backups.CopyFiles(s, &c)
+	if err != nil {
+		return nil, errors.Join(err, backups.RemoveSnapshot(s, &c))
+	}
+	return &api.CopySnapshotOutput{Snapshot: renderSnapshot(s, whole)}, nil
+}
+
+func deleteSnapshot(_ context.Context, s *state.State, in *api.DeleteSnapshotInput) (*api.DeleteSnapshotOutput, error) {
+	name := strings.ToLower(in.SnapshotName)
+	var r *records.Snapshot
+	if err := s.Update(func(s *state.State) error {
+		if r = s.Snapshots().Rows[name]; r == nil {
+			return state.SnapshotNotFound(name)
+		}
+		if err := backups.CheckUnused(s, r); err != nil {
+			return err
+		}
+		return backups.MarkDeleted(s, name)
+	}); err != nil {
+		return nil, err
+	}
+	out := renderSnapshot(s, r)
+	out.SnapshotStatus = records.StatusDeleting
+	return &api.DeleteSnapshotOutput{Snapshot: out}, backups.PurgeSnapshot(s, r)
+}
+
+// exportSnapshot begins to copy a snapshot to a bucket. Nothing that is there is overwritten.
+func exportSnapshot(ctx context.Context, s *state.State, source string, to records.Export) (_ *api.CopySnapshotOutput, err error) {
+	r, err := findSnapshot(s, source)
+	if err != nil {
+		return nil, err
+	}
+	if r.Of.AtRest {
+		return nil, api.InvalidParameterCombinationException.New("%s is encrypted and cannot be exported: other programs could not read it", r.Name)
+	}
+	store, err := backups.OpenBucket(s, to.Bucket)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, backups.BucketTimeout)
+	defer cancel()
+	for _, sh := range r.Of.Shards {
+		there, err := store.Get(ctx, to.File(sh.ID))
+		if err == nil {
+			there.Close()
+			return nil, api.InvalidParameterValueException.New("%s already contains %s", to.Bucket, to.File(sh.ID))
+		}
+		if !errors.Is(err, fs.ErrNotExist) {
+			return nil, api.InvalidParameterValueException.New("The snapshot cannot be written to %s: %v", to.Bucket, err)
+		}
+	}
+	s = s.Begin()
+	defer s.End(&err)
+	if r, err = findSnapshot(s, source); err != nil { // it may have gone meanwhile
+		return nil, err
+	}
+	r, err = s.Snapshots().Change(r.Name, func(r *records.Snapshot) error {
+		r.Status, r.Export = backups.StatusExporting, &to
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	backups.StartExport(s, r)
+	return &api.CopySnapshotOutput{Snapshot: renderSnapshot(s, r)}, nil
+}

@@ -1,0 +1,49 @@
+//go:build linux
+
+// The warm standby of a memcached: a second node for each one, which has its items and takes over its endpoint. ElastiCache has none.
+
+package actions
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cachesrv/cachesrv/service/api"
+	"github.com/cachesrv/cachesrv/service/internal/records"
+	"github.com/cachesrv/cachesrv/service/internal/state"
+)
+
+// setStandby gives each node of a cluster a second one, or takes them away.
+func setStandby(s *state.State, c *records.Cache, wanted bool) error {
+	if wanted == c.Standby {
+		return nil
+	}
+	if !c.Kind().Standby {
+		return api.InvalidParameterCombinationException.New("A warm standby is supported only for memcached: use a replication group for replicas of %s", c.Engine)
+	}
+	c.Standby = wanted
+	if !wanted {
+		for _, sh := range c.Shards {
+			sh.Nodes = slices.DeleteFunc(sh.Nodes, func(n *records.Node) bool { return n.ID != sh.Primary })
+		}
+		return nil
+	}
+	return addStandbys(s, c, c.Shards)
+}
+
+// addStandbys gives nodes a second one each, in another zone.
+func addStandbys(s *state.State, c *records.Cache, shards []*records.Shard) error {
+	if err := checkMemoryFor(s, c, len(shards)); err != nil {
+		return err
+	}
+	addresses, err := s.AllocateAddresses(len(shards), c.Port)
+	if err != nil {
+		return api.InsufficientCacheClusterCapacityFault.New("Cannot allocate addresses for the standby nodes: %v", err)
+	}
+	for i, sh := range shards {
+		sh.LastNode++
+		sh.Nodes = append(sh.Nodes, &records.Node{ID: fmt.Sprintf("%s.%s.%d", c.ID, sh.ID, sh.LastNode), Address: addresses[i], Zone: leastUsedZone(s, sh), Created: time.Now().UTC()})
+	}
+	return nil
+}

@@ -1,0 +1,97 @@
+//go:build linux
+
+// The AUTH token: the password of clients that name no user.
+
+package actions
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"strings"
+	"time"
+
+	"github.com/cachesrv/cachesrv/service/api"
+	"github.com/cachesrv/cachesrv/service/internal/records"
+)
+
+// TokenSet is the strategy by which a new AUTH token is the only one at once.
+const TokenSet = "SET"
+
+// SetToken changes the password that clients need who name no user. Until the next change ROTATE lets them in as before too: with the old one, or without any.
+func SetToken(c *records.Cache, token, strategy string) error {
+	if token == "" && strategy == "" {
+		return nil
+	}
+	if c.Kind().Protocol == records.ProtocolMemcached {
+		return setSASLToken(c, token, strategy)
+	}
+	c.TokenSet = time.Now().UTC()
+	if strategy == "DELETE" {
+		if token != "" {
+			return api.InvalidParameterCombinationException.New("AuthToken must not be specified with the strategy DELETE")
+		}
+		c.Tokens = nil
+		return nil
+	}
+	if token == "" { // Terraform asks for it with a group that it has just imported, and takes these words for success
+		return api.InvalidParameterCombinationException.New("No modifications were requested: %s requires an AuthToken", strategy)
+	}
+	if err := checkToken(c, token); err != nil {
+		return err
+	}
+	before := ""
+	if len(c.Tokens) > 0 {
+		before = c.Tokens[len(c.Tokens)-1]
+	}
+	if c.Tokens = []string{before, hash(token)}; strategy == TokenSet {
+		c.Tokens = c.Tokens[1:]
+	}
+	return nil
+}
+
+// checkToken refuses a password that the cache cannot have.
+func checkToken(c *records.Cache, token string) error {
+	if !c.TLS {
+		return api.InvalidParameterValueException.New("The AUTH token is only supported when encryption-in-transit is enabled")
+	}
+	if !validPassword(token) {
+		return api.InvalidParameterValueException.New("Invalid AuthToken provided. It must have 16 to 128 printable ASCII characters and no spaces.")
+	}
+	return nil
+}
+
+func tokenAndUsers() error {
+	return api.InvalidParameterCombinationException.New("A group cannot have both an AUTH token and user groups: specify RemoveUserGroups with the new token")
+}
+
+func usersNeedTLS() error {
+	return api.InvalidParameterCombinationException.New("User groups are only supported when encryption-in-transit is enabled")
+}
+
+func hash(password string) string {
+	sum := sha256.Sum256([]byte(password))
+	return hex.EncodeToString(sum[:])
+}
+
+// validPassword holds passwords and tokens to ElastiCache's rules.
+func validPassword(p string) bool {
+	return len(p) >= 16 && len(p) <= 128 && !strings.ContainsFunc(p, func(r rune) bool { return r <= ' ' || r > '~' })
+}
+
+// setSASLToken is setToken for memcached. The server reads at its start whether it needs a login, and has one password
+// for a user, so a token can only be given at creation and replaced later.
+func setSASLToken(c *records.Cache, token, strategy string) error {
+	switch created := !c.Created.IsZero(); {
+	case created && c.SASLPassword == "":
+		return api.InvalidParameterCombinationException.New("A Memcached cluster can get an AUTH token only at creation")
+	case strategy != TokenSet:
+		return api.InvalidParameterCombinationException.New("The AUTH token of a Memcached cluster can only be replaced, with the AuthTokenUpdateStrategy SET")
+	case strings.Contains(token, ":"):
+		return api.InvalidParameterValueException.New("The AUTH token of a Memcached cluster must not contain a colon")
+	}
+	if err := checkToken(c, token); err != nil {
+		return err
+	}
+	c.SASLPassword, c.Tokens, c.TokenSet = token, []string{hash(token)}, time.Now().UTC()
+	return nil
+}

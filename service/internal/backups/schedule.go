@@ -1,0 +1,100 @@
+//go:build linux
+
+// The daily snapshots.
+
+package backups
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cachesrv/cachesrv/service/api"
+	"github.com/cachesrv/cachesrv/service/internal/records"
+	"github.com/cachesrv/cachesrv/service/internal/state"
+)
+
+// runSchedule makes the daily snapshots, and removes those that are older than is wished for.
+func RunSchedule(s *state.State) {
+	tick := time.NewTicker(time.Minute)
+	defer tick.Stop()
+	for {
+		applySchedule(s, time.Now().UTC())
+		select {
+		case <-tick.C:
+		case <-s.Ctx.Done():
+			return
+		}
+	}
+}
+
+// applySchedule removes expired automatic snapshots and starts those that are due.
+func applySchedule(s *state.State, now time.Time) {
+	var expired []*records.Snapshot
+	err := s.Update(func(s *state.State) error {
+		for _, r := range s.Snapshots().All() {
+			if r.Source != records.SourceAutomated || now.Sub(r.Created) <= time.Duration(retentionDays(s, r))*24*time.Hour || CheckUnused(s, r) != nil {
+				continue
+			}
+			if err := MarkDeleted(s, r.Name); err != nil {
+				return err
+			}
+			expired = append(expired, r)
+		}
+		return nil
+	})
+	if err == nil {
+		for _, r := range expired {
+			err = errors.Join(err, PurgeSnapshot(s, r))
+		}
+	}
+	if err != nil {
+		s.Log.Error("cannot remove an old snapshot", "error", err)
+	}
+	if err := s.Update(func(s *state.State) error { return startDueSnapshots(s, now) }); err != nil {
+		s.Log.Error("cannot start a snapshot", "error", err)
+	}
+}
+
+func startDueSnapshots(s *state.State, now time.Time) error {
+	for _, c := range s.Caches() {
+		if c.SnapshotRetention == 0 || !c.Kind().Persistent || c.Status != records.StatusAvailable || !records.DuringDaily(c.SnapshotWindow, now) || savedToday(s, c, now) {
+			continue
+		}
+		r := &records.Snapshot{Name: "automatic." + c.ID + now.Format("-2006-01-02-15-04"), Source: records.SourceAutomated, Of: c}
+		if err := RecordSnapshot(s, r); err != nil {
+			return fmt.Errorf("%s: %w", r.Name, err)
+		}
+		StartSave(s, r)
+	}
+	return nil
+}
+
+func savedToday(s *state.State, c *records.Cache, now time.Time) bool {
+	return slices.ContainsFunc(s.Snapshots().All(), func(r *records.Snapshot) bool {
+		return r.Source == records.SourceAutomated && r.Of.Group == c.Group && r.Of.ID == c.ID && now.Sub(r.Created) < 23*time.Hour
+	})
+}
+
+// retentionDays is for how many days a daily snapshot is kept: as its cache says now, or said then, if that is gone or makes no more of them.
+func retentionDays(s *state.State, r *records.Snapshot) int {
+	if c := s.TableOf(r.Of.Group).Rows[r.Of.ID]; c != nil && c.SnapshotRetention > 0 {
+		return c.SnapshotRetention
+	}
+	return r.Of.SnapshotRetention
+}
+
+// CheckUnused refuses to give up a snapshot whose files somebody writes or reads.
+func CheckUnused(s *state.State, r *records.Snapshot) error {
+	if r.Status == records.StatusCreating || r.Export != nil {
+		return api.InvalidSnapshotStateFault.New("Snapshot %s has status %s.", r.Name, r.Status)
+	}
+	if slices.ContainsFunc(s.Snapshots().All(), func(to *records.Snapshot) bool { return to.CopyOf == r.Name && to.Status == records.StatusCreating }) {
+		return api.InvalidSnapshotStateFault.New("Snapshot %s is being copied.", r.Name)
+	}
+	if slices.ContainsFunc(s.Caches(), func(c *records.Cache) bool { return c.FromSnapshot == r.Name }) {
+		return api.InvalidSnapshotStateFault.New("A cache is being restored from snapshot %s.", r.Name)
+	}
+	return nil
+}

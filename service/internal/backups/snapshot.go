@@ -1,0 +1,336 @@
+//go:build linux
+
+// Snapshots: files with all data of a cache, as of one moment for each shard.
+
+package backups
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cachesrv/cachesrv/core/vfs/crypt"
+	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/service/internal/datadir"
+	"github.com/cachesrv/cachesrv/service/internal/machine"
+	"github.com/cachesrv/cachesrv/service/internal/records"
+	"github.com/cachesrv/cachesrv/service/internal/state"
+)
+
+// snapshotPath is where a snapshot's data of one shard lies. Files never change, so that copies of snapshots and servers can share them.
+func snapshotPath(s *state.State, name, shard string) string {
+	return filepath.Join(s.Options.Dir, "backups", name, shard+".rdb")
+}
+
+// RecordSnapshot records a snapshot that is to be made, and has it made unless that is left to the caller.
+func RecordSnapshot(s *state.State, r *records.Snapshot) error {
+	r.Status, r.Created, r.Sizes = records.StatusCreating, time.Now().UTC(), map[string]int64{}
+	return s.Snapshots().Put(r.Name, r)
+}
+
+// StartSave makes a snapshot in the background; at the end its cache is available again.
+func StartSave(s *state.State, r *records.Snapshot) {
+	s.Start("snapshot "+r.Name, func() {
+		err := Save(s, r)
+
+		if s.Ctx.Err() != nil {
+			return // the next service goes on
+		}
+		if err != nil {
+			s.Log.Error("cannot create a snapshot", "snapshot", r.Name, "error", err)
+			s.Event(r.Of, "Snapshot %s failed: %v", r.Name, err)
+		} else {
+			s.Event(r.Of, "Snapshot succeeded for snapshot with ID '%s' of %s", r.Name, strings.ToLower(r.Of.Title()))
+		}
+		finishSnapshotting(s, r.Of)
+	})
+}
+
+// finishSnapshotting has a cache available again.
+func finishSnapshotting(s *state.State, of *records.Cache) {
+	_, err := s.ChangeCache(of.Group, of.ID, func(c *records.Cache) error {
+		if c.Status == records.StatusSnapshotting {
+			c.Status = records.StatusAvailable
+		}
+		return nil
+	})
+	if err != nil {
+		s.Log.Error("cannot save a state change", "error", err)
+	}
+}
+
+// Save makes a snapshot and records how it went.
+func Save(s *state.State, r *records.Snapshot) error {
+	sizes, ends := map[string]int64{}, map[string]string{}
+	var err error
+	for _, sh := range r.Of.Shards {
+		err = engine.Catch("snapshot "+r.Name, s.Log, func() (err error) {
+			sizes[sh.ID], err = saveShard(s, r, sh.ID)
+			return err
+		})
+		if err != nil {
+			break
+		}
+		ends[sh.ID] = datadir.EndOfFile(snapshotPath(s, r.Name, sh.ID))
+	}
+	if s.Ctx.Err() != nil {
+		return s.Ctx.Err()
+	}
+
+	_, recorded := s.Snapshots().Change(r.Name, func(r *records.Snapshot) error {
+		if r.Status, r.Sizes, r.Ends = records.StatusAvailable, sizes, ends; err != nil {
+			r.Status = records.SnapshotFailed
+		}
+		return nil
+	})
+	return errors.Join(err, recorded)
+}
+
+const saveAttempts = 3
+
+// errNotSaved is a server's own word that it could not save.
+var errNotSaved = errors.New("the save failed: see the node's log")
+
+// saveShard has a server save, a replica if there is one, and takes the file. A server or its host may be lost meanwhile: then another one does it, as soon as the loss is noticed.
+func saveShard(s *state.State, r *records.Snapshot, id string) (size int64, err error) {
+	failed, begun := 0, time.Now()
+	for attempt := 0; attempt < failoverAttempts; attempt++ {
+		c := s.TableOf(r.Of.Group).Rows[r.Of.ID]
+		if c == nil || c.Shard(id) == nil {
+			return 0, fmt.Errorf("%s no longer has a shard %s", r.Of.ID, id)
+		}
+		from := c.SnapshotNode(c.Shard(id))
+		if r.Final { // a replica may lack writes that nothing else will hold
+			from = c.Shard(id).Primary
+		}
+		if err = readyToSave(s, c, from, r.Final); err == nil {
+			size, err = saveAndFetch(s, c, from, snapshotPath(s, r.Name, id))
+		}
+		if err == nil {
+			return size, nil
+		}
+		if errors.Is(err, errRecovering) && time.Since(begun) < TransferLimit { // which takes as long as there is data
+			attempt--
+		} else {
+			s.Log.Warn("a node failed to save its data", "node", from, "error", err)
+		}
+		var refused machine.ReplyError // one that was lost and is back may be loading its data still
+		if errors.Is(err, errNotSaved) || errors.As(err, &refused) && !strings.HasPrefix(string(refused), "LOADING") {
+			if failed++; failed == saveAttempts {
+				return 0, err
+			}
+		}
+		select {
+		case <-time.After(time.Second):
+		case <-s.Ctx.Done():
+			return 0, s.Ctx.Err()
+		}
+	}
+	return 0, err
+}
+
+var errRecovering = errors.New("the node is still recovering its data")
+
+// readyToSave refuses a server that has restarted and may not have all data yet. primary: it must be the primary.
+func readyToSave(s *state.State, c *records.Cache, id string, primary bool) error {
+	l, err := s.DialNode(c, id, machine.PollTimeout)
+	if err != nil {
+		return err
+	}
+	defer l.Socket.Close()
+	text, err := l.Do(machine.PollTimeout, "INFO", "replication", "persistence")
+	if err != nil {
+		return err
+	}
+	_, n := c.Find(id)
+	switch now := machine.ParseInfo(text); {
+	case now.Loading, now.Fenced(c, n):
+		return errRecovering
+	case primary && (now.Replica && c.Migration == nil || c.Retained != "" && c.Retained != id):
+		return errors.New("the shard is failing over")
+	}
+	return nil
+}
+
+// saveAndFetch has a node save, and takes its file.
+func saveAndFetch(s *state.State, c *records.Cache, node, to string) (size int64, err error) {
+	if err := saveNode(s, c, node); err != nil {
+		return 0, err
+	}
+	if c.AtRest {
+		if _, err := fetchFile(s, c, node, crypt.RingName, to+ringSuffix); err != nil {
+			return 0, err
+		}
+	}
+	return fetchFile(s, c, node, datadir.DumpFile, to)
+}
+
+// saveNode returns when the server has written a snapshot that began after the call.
+func saveNode(s *state.State, c *records.Cache, id string) error {
+	l, err := s.DialNode(c, id, machine.PollTimeout)
+	if err != nil {
+		return err
+	}
+	defer l.Socket.Close()
+	for first, requested := "", false; ; {
+		text, err := l.Do(machine.PollTimeout, "INFO", "persistence")
+		if err != nil {
+			return err
+		}
+		saves := machine.LineOf(text, "rdb_saves:")
+		switch {
+		case requested && saves != first:
+			return nil
+		case strings.Contains(text, "rdb_bgsave_in_progress:1"): // ours, or one that began too early
+		case requested && !strings.Contains(text, "rdb_last_bgsave_status:ok"):
+			return errNotSaved
+		default: // not begun yet, or ended by a FLUSHALL
+			_, err := l.Do(machine.PollTimeout, "BGSAVE")
+			var refused machine.ReplyError
+			if first, requested = saves, err == nil; !requested && (!errors.As(err, &refused) || !strings.Contains(string(refused), "progress")) { // else another job runs
+				return err
+			}
+		}
+		if err := s.Pause(); err != nil {
+			return err
+		}
+	}
+}
+
+// fetchFile takes a file of a node, whichever host that is on.
+func fetchFile(s *state.State, c *records.Cache, node, name, to string) (size int64, err error) {
+	_, n := c.Find(node)
+	if err := s.MachineOf(n.Host).Fetch(node, name, to); err != nil {
+		return 0, err
+	}
+	info, err := os.Stat(to)
+	if err != nil {
+		return 0, err
+	}
+	return info.Size(), nil
+}
+
+// MarkDeleted is the first step of deleting a snapshot. It is committed before any file is removed, so that a partly
+// deleted snapshot is never used after a crash.
+func MarkDeleted(s *state.State, name string) error {
+	_, err := s.Snapshots().Change(name, func(r *records.Snapshot) error {
+		r.Status = records.StatusDeleting
+		return nil
+	})
+	return err
+}
+
+// PurgeSnapshot removes the files and the record of a snapshot whose mark has been committed.
+func PurgeSnapshot(s *state.State, r *records.Snapshot) (err error) {
+	s = s.Begin()
+	defer s.End(&err)
+	if now := s.Snapshots().Rows[r.Name]; now == nil || now.Status != records.StatusDeleting || !now.Created.Equal(r.Created) {
+		return nil // a concurrent request has purged it
+	}
+	if err := discard(s, filepath.Dir(snapshotPath(s, r.Name, ""))); err != nil {
+		return err
+	}
+	return s.Snapshots().Remove(r.Name)
+}
+
+// RemoveSnapshot does both steps. It must not be called in a transaction.
+func RemoveSnapshot(s *state.State, r *records.Snapshot) error {
+	if err := MarkDeleted(s, r.Name); err != nil {
+		return err
+	}
+	return PurgeSnapshot(s, r)
+}
+
+// discard removes a directory that may have so much data that nobody can wait for it: hosts lose their leases while What a service that is killed leaves of it, sweepPrepared removes.
+func discard(s *state.State, dir string) error {
+	aside, err := datadir.MoveToTrash(dir, filepath.Join(s.Options.Dir, "moments"))
+	if err != nil {
+		return err
+	}
+	s.Start("removal of "+dir, func() {
+		if err := os.RemoveAll(aside); err != nil {
+			s.Log.Warn("cannot remove unused data", "error", err)
+		}
+	})
+	return nil
+}
+
+// CopyFiles gives a snapshot that is on record already the data of the one that it is a copy of.
+func CopyFiles(s *state.State, r *records.Snapshot) (*records.Snapshot, error) {
+	for _, sh := range r.Of.Shards {
+		from, to := snapshotPath(s, r.CopyOf, sh.ID), snapshotPath(s, r.Name, sh.ID)
+		if err := shareRing(r.Of, from+ringSuffix, to+ringSuffix); err != nil {
+			return nil, err
+		}
+		if _, err := datadir.LinkFile(from, to); err != nil {
+			return nil, err
+		}
+	}
+	return s.Snapshots().Change(r.Name, func(r *records.Snapshot) error {
+		r.Status, r.CopyOf = records.StatusAvailable, ""
+		return nil
+	})
+}
+
+// removeUnusedFinal removes last snapshots of caches that are not deleted: that was refused, or the service ended before it was on record.
+func removeUnusedFinal(s *state.State) (err error) {
+	for _, r := range s.Snapshots().All() {
+		if r.Final && r.Status == records.StatusCreating && !slices.ContainsFunc(s.Caches(), func(c *records.Cache) bool { return c.FinalSnapshot == r.Name }) {
+			err = errors.Join(err, RemoveSnapshot(s, r))
+		}
+	}
+	return err
+}
+
+// Resume takes up what the last service has not ended.
+func Resume(s *state.State) {
+	if err := removeUnusedFinal(s); err != nil {
+		s.Log.Error("cannot remove the final snapshot of a cache that was not deleted", "error", err)
+	}
+	saving := map[records.Key]bool{}
+	for _, r := range s.Snapshots().All() {
+		var err error
+		switch {
+		case r.Status == records.StatusDeleting:
+			err = RemoveSnapshot(s, r)
+		case r.CopyOf != "":
+			if _, err = CopyFiles(s, r); err != nil { // its caller has not heard of it
+				err = errors.Join(err, RemoveSnapshot(s, r))
+			}
+		case r.Status == records.StatusCreating && !r.Final:
+			saving[records.KeyOf(r.Of)] = true
+			StartSave(s, r)
+		case r.Export != nil:
+			StartExport(s, r)
+		}
+		if err != nil {
+			s.Log.Error("cannot clean up an interrupted snapshot operation", "snapshot", r.Name, "error", err)
+		}
+	}
+	for _, c := range s.Caches() {
+		if c.Status == records.StatusSnapshotting && !saving[records.KeyOf(c)] { // its snapshot has ended just before the last service did
+			finishSnapshotting(s, c)
+		}
+	}
+}
+
+const ringSuffix = ".keys" // beside a snapshot's file: the ring of the directory that it was written in
+
+// shareRing gives an encrypted file's ring a place beside it, or back in a node's directory.
+func shareRing(c *records.Cache, from, to string) error {
+	if !c.AtRest {
+		return nil
+	}
+	_, err := datadir.LinkFile(from, to)
+	return err
+}
+
+// HasSnapshot tells whether this host has all files of a snapshot. One that is on record nowhere counts as there: who reads it finds that out.
+func HasSnapshot(s *state.State, name string) bool {
+	r := s.Snapshots().Rows[name]
+	return r == nil || s.Fleet == nil || r.IsComplete(filepath.Dir(snapshotPath(s, name, "")))
+}

@@ -1,0 +1,2 @@
+// Package ca is the certificate authority for encryption in transit.
+package ca

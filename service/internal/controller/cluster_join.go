@@ -1,0 +1,167 @@
+//go:build linux
+
+// How servers become a cluster, and new ones a part of it.
+
+package controller
+
+import (
+	"context"
+	"errors"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/cachesrv/cachesrv/service/internal/actions"
+	"github.com/cachesrv/cachesrv/service/internal/machine"
+	"github.com/cachesrv/cachesrv/service/internal/records"
+)
+
+// formCluster makes a cluster of the servers, which have their slots first, so that all data that they begin with is in its place. Replicas that not every shard has join later. If it fails
+// half way, they begin anew: nobody has been told of them.
+func (ctl *controller) formCluster(c *records.Cache) {
+	each, there := actions.MaxReplicas+1, make([][]*records.Node, len(c.Shards))
+	for i, sh := range c.Shards {
+		there[i] = ctl.reachableNodes(sh)
+		each = min(each, len(there[i]))
+		words := []string{"CLUSTER", "ADDSLOTSRANGE"}
+		for primary, last := range records.SlotRanges(sh.Slots) {
+			words = append(words, strconv.Itoa(primary), strconv.Itoa(last))
+		}
+		if err := ctl.members[sh.Primary].command(words...); err != nil && !strings.Contains(err.Error(), "already busy") { // it has them
+			ctl.log.Debug("cannot assign slots to a server: retrying", "node", sh.Primary, "error", err)
+			return
+		}
+	}
+	words := []string{"create", "--replicas=" + strconv.Itoa(each-1)}
+	for i := range each { // first all primaries, then a replica of each, and so on
+		for _, nodes := range there {
+			words = append(words, c.HostPort(nodes[i].Address))
+		}
+	}
+	ctl.runCluster(c, func(err error) {
+		if err == nil {
+			ctl.change(func(c *records.Cache) {
+				c.Formed = true
+				for i, sh := range c.Shards {
+					for _, n := range there[i][:each] {
+						sh.Node(n.ID).Joined = true
+					}
+				}
+			})
+			return
+		}
+		ctl.failed("the servers failed to form a cluster: starting over", "", err)
+		ctl.resetCluster()
+	}, words...)
+}
+
+// formationStalled tells that all servers have been up for a while without becoming a cluster that works: one was lost on the way, or before a replica had the data to take its place.
+func (ctl *controller) formationStalled(c *records.Cache) bool {
+	whole := true
+	for _, sh := range c.Shards {
+		led := slices.ContainsFunc(sh.Nodes, func(n *records.Node) bool { return ctl.members[n.ID].info.Writable })
+		whole = whole && led
+		for _, n := range sh.Nodes {
+			m := ctl.members[n.ID]
+			if !m.hostLost && !m.up() {
+				ctl.splitSince = time.Time{}
+				return false
+			}
+			whole = whole && (m.hostLost || m.info.Writable || n.Joined && led)
+		}
+	}
+	switch {
+	case whole:
+		ctl.splitSince = time.Time{}
+	case ctl.splitSince.IsZero():
+		ctl.splitSince = time.Now()
+	}
+	return !whole && time.Since(ctl.splitSince) > 2*slowThreshold
+}
+
+// resetCluster removes all servers of a cache that nobody has been told of. They are no cluster any more before the first one goes: who takes over in between makes another one of them.
+func (ctl *controller) resetCluster() {
+	if ctl.change(func(c *records.Cache) {
+		c.Formed = false
+		for _, sh := range c.Shards {
+			sh.ResetMembership()
+		}
+	}) == nil {
+		return
+	}
+	for _, m := range ctl.members {
+		ctl.remove(m)
+	}
+}
+
+// reachableNodes gives the primary of a shard, and the replicas whose hosts are not silent.
+func (ctl *controller) reachableNodes(sh *records.Shard) []*records.Node {
+	list := []*records.Node{sh.Node(sh.Primary)}
+	for _, n := range sh.Nodes {
+		if n.ID != sh.Primary && !ctl.members[n.ID].hostLost {
+			list = append(list, n)
+		}
+	}
+	return list
+}
+
+func (ctl *controller) join(c *records.Cache, sh *records.Shard, n *records.Node, known string) {
+	words := []string{"add", known, c.HostPort(n.Address)}
+	if n.ID != sh.Primary {
+		words = append(words, "--replica-of="+c.HostPort(sh.Node(sh.Primary).Address))
+	}
+	ctl.runCluster(c, func(err error) {
+		if err != nil && ctl.s.Ctx.Err() != nil {
+			return // the next service goes on
+		}
+		if err != nil {
+			ctl.failed("cannot add a node to the cluster", n.ID, err)
+			view := ctl.clusterNodes(c)
+			if line := lineAt(view, c.HostPort(n.Address)); !strings.Contains(line, "master") || isEmptyPrimary(line) {
+				if view != "" {
+					ctl.resetNode(sh, n)
+				}
+				return
+			} // else it took over before its joining was on record, and may have the only data
+		}
+		ctl.changeNode(n.ID, func(n *records.Node) { n.Joined = true })
+	}, words...)
+}
+
+// resetNode frees a node from what it has begun. It may have come half way, or have data of before its host was lost, which is removed if the node itself says that it serves no slots.
+func (ctl *controller) resetNode(sh *records.Shard, n *records.Node) {
+	m := ctl.members[n.ID]
+	err := m.command("CLUSTER", "RESET")
+	if err == nil || n.ID == sh.Primary {
+		return
+	}
+	if own, _ := m.slots(); own == "" && m.conn != nil {
+		ctl.remove(m)
+	}
+}
+
+// runCluster runs `cachesrv cluster` with words.
+func (ctl *controller) runCluster(c *records.Cache, then func(err error), words ...string) {
+	words = append([]string{"cluster", words[0], "--user=" + machine.ServiceUser}, words[1:]...)
+	if c.TLS {
+		words = append(words, "--tls", "--cacert="+ctl.s.CA.Path())
+	}
+	ctl.startJob("cluster "+words[1], func(ctx context.Context) error {
+		run := exec.CommandContext(ctx, ctl.s.Options.Program, words...)
+		run.Env = []string{"REDISCLI_AUTH=" + c.Secret}
+		out, err := run.CombinedOutput()
+		if err != nil {
+			err = errors.Join(err, errors.New(strings.TrimSpace(string(out))))
+		}
+		return err
+	}, then)
+	for _, sh := range c.Shards {
+		for _, n := range sh.Nodes {
+			if slices.ContainsFunc(words, func(word string) bool { return word[strings.IndexByte(word, '=')+1:] == c.HostPort(n.Address) }) {
+				ctl.job.needs = append(ctl.job.needs, n.ID)
+			}
+		}
+	}
+}

@@ -1,0 +1,339 @@
+//go:build linux
+
+// keeper: one goroutine for each cache that makes what runs fit the record.
+
+package controller
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"runtime/debug"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/service/internal/records"
+	"github.com/cachesrv/cachesrv/service/internal/state"
+)
+
+// controller has all that concerns the processes of one cache. Only its goroutine touches the fields.
+type controller struct {
+	s                    *state.State
+	id                   string
+	group                bool
+	log                  hclog.Logger
+	wake                 chan struct{}
+	members              map[string]*member
+	created              time.Time   // distinguishes the cache from a later one of the same name
+	retired              atomic.Bool // set by the manager when the record is removed
+	pace                 pacer
+	errs                 []error // of the current Reconcile; see failed
+	applied              configRevision
+	job                  *job      // nil: none runs
+	slotsReadAt          time.Time // when the slots were counted last, while they move
+	snapshotWaitReported bool      // for a snapshot that another host has, which callers were told
+	splitSince           time.Time // since when all servers are up without being one cluster; zero: they are one, or on their way
+	done                 chan struct{}
+	newCache             bool            // the cache is new: what runs under the names of its nodes is a leftover
+	predecessorDone      <-chan struct{} // the end of the keeper that had the servers before; nil: none had
+
+	progress            stallWatch
+	faultSince          time.Time      // see watchHealth; zero: the cache serves
+	impaired            bool           // published through State.Observed
+	staleMembersChecked *records.Cache // the record with which forgetGhosts last found nothing to do
+	stopped             bool           // see stopRejected
+	finalSave           chan error     // gets the outcome of the final snapshot; nil: none is being made
+}
+
+func newController(s *state.State, c *records.Cache) *controller {
+	return &controller{s: s, id: c.ID, group: c.Group, created: c.Created, log: s.Log.Named(c.ID), wake: make(chan struct{}, 1), members: map[string]*member{}, done: make(chan struct{})}
+}
+
+// trigger has the keeper look at once.
+func (ctl *controller) trigger() {
+	select {
+	case ctl.wake <- struct{}{}:
+	default:
+	}
+}
+
+// run ends with the cache or with the service. The processes stay where it is the service.
+func (ctl *controller) run(ctx context.Context) {
+	defer close(ctl.done)
+	defer ctl.release()
+	if ctl.predecessorDone != nil {
+		<-ctl.predecessorDone
+	}
+	for ctx.Err() == nil {
+		c := ctl.record()
+		if c == nil {
+			return
+		}
+		result, err := ctl.Reconcile(c)
+		if result == Deleted {
+			return
+		}
+		delay := ctl.pace.next(c, result, err)
+		if err != nil && ctx.Err() == nil {
+			ctl.log.Error("reconcile failed: retrying", "in", delay, "error", err)
+		}
+		ctl.sleep(ctx, delay)
+	}
+}
+
+// Result is the outcome of one Reconcile.
+type Result int
+
+// The results.
+const (
+	InProgress Result = iota // further steps are needed
+	Settled                  // the nodes match the record
+	Deleted                  // the nodes and the record have been removed
+)
+
+// Reconcile observes the nodes of c once and takes the next steps toward its desired state. It does not wait for them
+// to complete. The error joins those of all steps that failed, or reports a panic.
+func (ctl *controller) Reconcile(c *records.Cache) (result Result, err error) {
+	defer func() {
+		if r := recover(); r != nil {
+			ctl.log.Error("caught a panic", "reason", r, "stack", string(debug.Stack()))
+			result, ctl.errs = InProgress, append(ctl.errs, errInterrupted)
+		}
+		err, ctl.errs = errors.Join(ctl.errs...), nil
+	}()
+	switch {
+	case c.Status == records.StatusDeleting:
+		if ctl.deleteCache(c) {
+			result = Deleted
+		}
+	case c.Rejected:
+		if ctl.stopRejected(c) {
+			result = Settled
+		}
+	default:
+		if ctl.converge(c) {
+			result = Settled
+		}
+		ctl.watchProgress(ctl.record())
+		ctl.watchHealth(ctl.record(), time.Now())
+	}
+	return result, nil
+}
+
+// failed adds an error to the outcome of the current Reconcile, which continues: a fault on one node must not hold up
+// the failover of another. node may be empty.
+func (ctl *controller) failed(what, node string, err error) {
+	if node != "" {
+		what = node + ": " + what
+	}
+	ctl.errs = append(ctl.errs, fmt.Errorf("%s: %w", what, err))
+}
+
+// record returns the committed record of the cache, or nil if it has been removed.
+func (ctl *controller) record() *records.Cache {
+	c := ctl.s.TableOf(ctl.group).Rows[ctl.id]
+	if ctl.retired.Load() { // checked second: the manager sets it before the name can be used again
+		return nil
+	}
+	return c
+}
+
+// change records what f makes of the cache. When the disk refuses, the next pass tries again.
+func (ctl *controller) change(f func(c *records.Cache)) *records.Cache {
+	return ctl.changeIf(func(*state.State, *records.Cache) bool { return true }, f)
+}
+
+// changeIf is change with a precondition, which is evaluated in the transaction with the pending record.
+func (ctl *controller) changeIf(holds func(s *state.State, now *records.Cache) bool, f func(c *records.Cache)) (c *records.Cache) {
+	if !ctl.update(func(s *state.State, now *records.Cache) (err error) {
+		if holds(s, now) {
+			c, err = s.ChangeCache(ctl.group, ctl.id, func(c *records.Cache) error {
+				f(c)
+				return nil
+			})
+		}
+		return err
+	}) {
+		return nil
+	}
+	return c
+}
+
+// update calls f in a transaction with the pending record, and reports whether it was called and committed.
+func (ctl *controller) update(f func(s *state.State, now *records.Cache) error) (committed bool) {
+	err := ctl.s.Update(func(s *state.State) error {
+		now := s.TableOf(ctl.group).Rows[ctl.id]
+		if now == nil || !now.Created.Equal(ctl.created) {
+			return nil
+		}
+		committed = true
+		return f(s, now)
+	})
+	if err != nil {
+		ctl.failed("cannot save a state change", "", err)
+	}
+	return committed && err == nil
+}
+
+// sleep waits for the next look. The end of any process is a reason to look at once.
+func (ctl *controller) sleep(ctx context.Context, delay time.Duration) {
+	timer := time.NewTimer(delay)
+	defer timer.Stop()
+	select {
+	case <-ctx.Done():
+	case <-ctl.wake:
+	case <-timer.C:
+	}
+}
+
+// converge looks at everything once and takes the next steps. settled: nothing is left to be done.
+func (ctl *controller) converge(c *records.Cache) (settled bool) {
+	ctl.removeDeparted(c)
+	ctl.observe(c)
+	if c.Fresh && !ctl.readyToStart(c) || (c.Fresh || c.Formed) && ctl.replaceLost(c) {
+		return false
+	}
+	if c.Rewrite {
+		return ctl.rewrite(c)
+	}
+	if !ctl.restoreFits(c) {
+		return false
+	}
+	if c.Compatible && ctl.rebuildWrongMode(c) {
+		return false
+	}
+	settled = driverOf(c).reconcile(ctl, c)
+	settled = ctl.syncSettings(c) && settled
+	if settled && c.Standby && !c.Fenceable && ctl.allFenceable() {
+		ctl.change(func(c *records.Cache) { c.Fenceable = true })
+	} else if settled && c.Leased != needsLease(ctl.s, c) {
+		ctl.change(func(c *records.Cache) { c.Leased = needsLease(ctl.s, c) })
+	}
+	ctl.relocate(c, settled)
+	if now := ctl.record(); now != c { // a step has changed it, or a caller has
+		return false
+	}
+	settled = ctl.assignEndpoints(c) && settled
+	if settled && c.FromCache != nil && !c.FromCache.Copied {
+		return ctl.copyFromCache(c)
+	}
+	if c.Enabling {
+		ctl.enableCluster(c, settled)
+		return false
+	}
+	if settled && (c.Status == records.StatusCreating || c.Status == records.StatusModifying || c.Status == records.StatusFailed) {
+		ctl.finish(c)
+	} else if settled {
+		ctl.upgrade(c)
+	}
+	return settled
+}
+
+// finish makes the cache available and emits the events of the operation, unless the record has changed since c.
+func (ctl *controller) finish(c *records.Cache) {
+	finished := false
+	if !ctl.update(func(s *state.State, now *records.Cache) error {
+		if finished = now == c; !finished {
+			return nil
+		}
+		for _, text := range c.Changes {
+			s.Event(c, "%s", text)
+		}
+		if c.Status != records.StatusModifying {
+			s.Event(c, "%s created", c.Title())
+			s.FailoverEvent(c, false)
+		}
+		_, err := s.ChangeCache(ctl.group, ctl.id, func(c *records.Cache) error {
+			c.Status, c.Changes, c.FailoverTest = records.StatusAvailable, nil, "" // the primary under test may have exited before it was killed
+			c.Added, c.RollingBack = nil, false
+			c.Fresh, c.FromSnapshot, c.FromFiles, c.FromTime, c.FromCache, c.StagedData, c.StagedOn = false, "", nil, nil, nil, "", ""
+			return nil
+		})
+		return err
+	}) || !finished || c.StagedData == "" {
+		return
+	}
+	if err := os.RemoveAll(c.StagedData); err != nil { // the nodes have their copies
+		ctl.log.Warn("cannot remove staged data", "error", err)
+	}
+}
+
+// observe brings all members up to date, at the same time: one that does not answer delays nobody.
+func (ctl *controller) observe(c *records.Cache) {
+	var all sync.WaitGroup
+	for _, sh := range c.Shards {
+		for _, n := range sh.Nodes {
+			m := ctl.members[n.ID]
+			primary := ctl.newCache && (m == nil || c.Fresh)                                             // a host that has joined again keeps its nodes: see adopt
+			if m != nil && m.host != n.Host && (m.hostLost || ctl.s.HostLost(m.host) || ctl.remove(m)) { // it has moved to another host
+				m.disconnect()
+				m = nil
+			}
+			if m == nil {
+				on := ctl.s.MachineOf(n.Host)
+				m = &member{id: n.ID, host: n.Host, machine: on, dir: on.StagingDir(n.ID), log: ctl.log.With("node", n.ID), trigger: ctl.trigger, ctx: ctl.s.Ctx, needsWipe: primary}
+				ctl.members[n.ID] = m
+			}
+			all.Add(1)
+			engine.Go("look at a node", ctl.log, func() {
+				defer all.Done()
+				m.observe(c, ctl.s.HostLost(n.Host), ctl.s.HostLate(n.Host))
+			})
+		}
+	}
+	all.Wait()
+	ctl.publishDown()
+	for _, m := range ctl.members {
+		if m.hostLost && !m.lossReported {
+			ctl.s.NodeEvent(c, m.id, "The host of cache node %s does not respond", m.id)
+		}
+		if m.lossReported = m.hostLost; m.hostReturned { // it may not have heard of other settings
+			m.hostReturned, ctl.applied = false, configRevision{}
+		}
+		if m.hung() {
+			m.log.Error("the server does not respond: killing it", "pid", m.process.PID)
+			m.process.Kill()
+			m.detach()
+		}
+	}
+}
+
+// publishDown notes which servers do not serve, for the answers to callers.
+func (ctl *controller) publishDown() {
+	for _, m := range ctl.members {
+		if down := !m.serves(); down != m.down {
+			m.down = down
+			ctl.s.Observed.SetDown(m.id, down)
+		}
+	}
+}
+
+// release closes the keeper's connections. The servers keep their sockets, and the next keeper finds out whether they serve.
+func (ctl *controller) release() {
+	for id := range ctl.members {
+		ctl.s.Observed.SetDown(id, false)
+	}
+	if ctl.impaired {
+		ctl.s.Observed.SetImpaired(records.Key{Group: ctl.group, Id: ctl.id}, false)
+	}
+	for _, m := range ctl.members {
+		if m.control != nil {
+			m.control.Close()
+			m.control = nil
+		}
+		m.disconnect()
+	}
+}
+
+func (ctl *controller) changeNode(id string, f func(n *records.Node)) {
+	ctl.change(func(c *records.Cache) {
+		if _, n := c.Find(id); n != nil {
+			f(n)
+		}
+	})
+}

@@ -1,0 +1,35 @@
+//go:build linux
+
+package controller
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/cachesrv/cachesrv/service/internal/datadir"
+	"github.com/cachesrv/cachesrv/service/internal/records"
+	"github.com/cachesrv/cachesrv/service/internal/state/statetest"
+)
+
+// TestRemovedBeforeItWasFound: a node is removed by a service that has only just begun to lead, and has not heard of the server yet. That ends too.
+func TestRemovedBeforeItWasFound(t *testing.T) {
+	s := statetest.New(t)
+	s.Local.Program = filepath.Join(t.TempDir(), "server")
+	const script = "#!/bin/sh\nfor word; do case $word in --pidfile=*) echo $$ >${word#*=};; esac; done\nexec sleep 1000\n"
+	if err := os.WriteFile(s.Local.Program, []byte(script), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Mkdir(s.NodeDir("old-001"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	p, err := s.Local.Launch("old-001")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.Kill()
+	ctl := newController(s, &records.Cache{ID: "old"})
+	if m := (&member{id: "old-001", machine: s.Local, dir: s.NodeDir("old-001"), log: s.Log}); !ctl.remove(m) || p.Alive() || datadir.Exists(m.dir) {
+		t.Errorf("its server is there: %t, its directory: %t", p.Alive(), datadir.Exists(m.dir))
+	}
+}

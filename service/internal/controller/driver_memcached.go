@@ -1,0 +1,108 @@
+//go:build linux
+
+// The driver of Memcached clusters: independent nodes, each with an optional warm standby.
+
+package controller
+
+import (
+	"fmt"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/cachesrv/cachesrv/service/internal/ca"
+	"github.com/cachesrv/cachesrv/service/internal/datadir"
+	"github.com/cachesrv/cachesrv/service/internal/machine"
+	"github.com/cachesrv/cachesrv/service/internal/rbac"
+	"github.com/cachesrv/cachesrv/service/internal/records"
+	"github.com/cachesrv/cachesrv/service/internal/state"
+)
+
+type memcachedDriver struct{}
+
+func (memcachedDriver) reconcile(ctl *controller, c *records.Cache) bool {
+	return ctl.reconcileShards(c)
+}
+
+func (memcachedDriver) route(ctl *controller, c *records.Cache, sh *records.Shard, to routes) {
+	if !ctl.draining(c, sh) {
+		to.add(c, sh.Endpoint, ctl.members[sh.Primary])
+		to.add(c, c.Configuration, ctl.members[sh.Primary])
+	}
+}
+
+func (memcachedDriver) configure(s *state.State, c *records.Cache, n *records.Node, all map[string]string) {
+	all["engine"], all["bind-source-addr"] = records.EngineMemcached, n.Address
+	var nodes []string
+	for _, sh := range c.Shards {
+		address := sh.ClientAddress()
+		nodes = append(nodes, address+"|"+address+"|"+records.PortOf(c))
+	}
+	all["cluster-nodes"], all["cluster-changes"] = strings.Join(nodes, " "), "no"
+	all["cluster-version"] = strconv.Itoa(max(1, c.LastNode))
+	if c.TLS {
+		all["enable-ssl"], all["tls-replication"] = "yes", "yes"
+		all["ssl-chain-cert"], all["ssl-key"], all["ssl-ca-cert"] = ca.CertFile, ca.CertKey, filepath.Join(s.Options.Dir, ca.AuthorityFile)
+	}
+	saslSettings(c, all)
+}
+
+func (memcachedDriver) users(_ *state.State, c *records.Cache) string { return saslUsers(c) }
+
+// loadUsers has nothing to do: the node reads its password file along with its settings.
+func (memcachedDriver) loadUsers(*member) error { return nil }
+
+// launchArgs returns none: a standby is given its primary once it runs.
+func (memcachedDriver) launchArgs(*records.Cache, *records.Shard, *records.Node) []string { return nil }
+
+func (memcachedDriver) switchover(ctl *controller, c *records.Cache, sh *records.Shard, to *records.Node) {
+	ctl.promoteStandby(c, sh, ctl.members[sh.Primary], ctl.members[to.ID])
+}
+
+// successor returns nil: only the controller changes the roles of Memcached nodes.
+func (memcachedDriver) successor(*controller, *records.Cache, *records.Shard, *member) *member {
+	return nil
+}
+
+// saslSettings has the server require a login. A standby and the service log in with the cache's secret.
+func saslSettings(c *records.Cache, all map[string]string) {
+	if c.SASLPassword != "" {
+		all["enable-sasl"], all["sasl-password-file"], all["protocol"] = "yes", datadir.UsersFile, "binary"
+		all["masteruser"], all["masterauth"] = machine.ServiceUser, c.Secret
+	}
+}
+
+// saslUsers is the password file; "" without a token.
+func saslUsers(c *records.Cache) string {
+	if c.SASLPassword == "" {
+		return ""
+	}
+	return fmt.Sprintf("%s:%s\n%s:%s\n", machine.ServiceUser, c.Secret, rbac.DefaultUser, c.SASLPassword)
+}
+
+// draining tells that the primary has to let its clients go, since the node that is to take its place has all items.
+func (ctl *controller) draining(c *records.Cache, sh *records.Shard) bool {
+	w := c.Switchover
+	if w == nil || w.Shard != sh.ID || w.Node == sh.Primary {
+		return false
+	}
+	m := ctl.members[w.Node]
+	return m != nil && m.up() && m.info.InSync
+}
+
+// promoteStandby makes m the primary of a memcached without losing a change: nobody is connected to the former one any more, and m has the last of what it did.
+func (ctl *controller) promoteStandby(c *records.Cache, sh *records.Shard, primary, m *member) {
+	if ctl.draining(c, sh) && primary.up() && len(primary.sockets) == 0 && m.info.Offset == primary.info.Offset {
+		ctl.promote(c, sh, m)
+	}
+}
+
+// allFenceable reports whether every server of a memcached can be given a lease. Older ones refuse the setting.
+func (ctl *controller) allFenceable() bool {
+	for _, m := range ctl.members {
+		if !m.info.Fenceable {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,115 @@
+//go:build linux
+
+// What is left on hosts of nodes that are gone, and of hosts that are.
+
+package controller
+
+import (
+	"errors"
+	"time"
+
+	"github.com/cachesrv/cachesrv/service/internal/records"
+	"github.com/cachesrv/cachesrv/service/internal/state"
+)
+
+const orphanScanPeriod = 2 * time.Second
+
+// collectOrphans ends, on all hosts, what belongs to no node there any more.
+func collectOrphans(s *state.State) {
+	t := time.NewTicker(orphanScanPeriod)
+	defer t.Stop()
+	before := map[string]bool{} // a node may just be coming or going
+	for {
+		select {
+		case <-t.C:
+		case <-s.Ctx.Done():
+			return
+		}
+		forgetHosts(s)
+		astray := map[string]bool{}
+		var hosts []string
+		for id := range s.Hosts().Rows {
+			hosts = append(hosts, id)
+		}
+		for _, id := range hosts {
+			if s.HostLost(id) {
+				continue
+			}
+			list, err := s.MachineOf(id).Nodes()
+			if err != nil {
+				s.Log.Debug("cannot list the nodes of a host", "host", id, "error", err)
+				continue
+			}
+			for _, node := range list {
+				if !hasNode(s, id, node) && !adoptNode(s, id, node) {
+					if key := id + " " + node; !before[key] {
+						astray[key] = true
+					} else if err := s.MachineOf(id).Quarantine(node); err != nil { // also one that was replaced: it may have writes that no other has
+						s.Log.Error("cannot remove the leftover files of a node", "node", node, "host", id, "error", err)
+					}
+				}
+			}
+		}
+		before = astray
+	}
+}
+
+// hasNode tells whether a node is on record for a host.
+func hasNode(s *state.State, host, node string) bool {
+	for _, c := range s.Caches() {
+		if _, n := c.Find(node); n != nil {
+			return n.Host == host
+		}
+	}
+	return false
+}
+
+// forgetHosts removes hosts that have been unreachable for long and have no nodes left, so that others can become
+// voters. A removed host rejoins automatically when it returns.
+func forgetHosts(s *state.State) {
+	obsolete := func(s *state.State, id string) bool {
+		return s.Fleet.ExpiredFor(id) >= s.Options.ReplaceAfter && s.AllocatedMemory()[id] == 0
+	}
+	for id, h := range s.Hosts().Rows {
+		if !obsolete(s, id) {
+			continue
+		}
+		err := s.Update(func(s *state.State) error {
+			if !obsolete(s, id) {
+				return errors.New("the host is in use again")
+			}
+			return s.Hosts().Remove(id)
+		})
+		if err == nil {
+			err = s.Fleet.Forget(id)
+		}
+		s.Log.Warn("removing a host that has been unreachable for a long time; it can rejoin", "address", h.Address, "error", err)
+	}
+}
+
+// adoptNode gives a host a node whose directory it has, if the node is on record under a former ID of that host: its Raft
+// log was removed, and it has joined again. true: the node is that host's now.
+func adoptNode(s *state.State, host, id string) bool {
+	for _, c := range s.Caches() {
+		_, n := c.Find(id)
+		if n == nil {
+			continue
+		}
+		was, is := s.Hosts().Rows[n.Host], s.Hosts().Rows[host]
+		if was == nil || is == nil || was.Address != is.Address {
+			return false
+		}
+		if !s.HostLost(n.Host) { // it will be in a moment
+			return true
+		}
+		_, err := s.ChangeCache(c.Group, c.ID, func(c *records.Cache) error {
+			if _, now := c.Find(id); now != nil && now.Host == n.Host {
+				now.Host, now.Zone = host, is.Zone
+			}
+			return nil
+		})
+		s.Log.Info("a host that rejoined keeps its node", "address", is.Address, "node", id, "error", err)
+		return true
+	}
+	return false
+}

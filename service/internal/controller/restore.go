@@ -1,0 +1,178 @@
+//go:build linux
+
+// What a new cache begins with: a snapshot, files from elsewhere, or a group as of an earlier moment. It stays on record until the cache is available, so that the work can begin again
+// on another host.
+
+package controller
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cachesrv/cachesrv/service/internal/backups"
+	"github.com/cachesrv/cachesrv/service/internal/datadir"
+	"github.com/cachesrv/cachesrv/service/internal/machine"
+	"github.com/cachesrv/cachesrv/service/internal/records"
+	"github.com/cachesrv/cachesrv/service/internal/state"
+)
+
+// readyToStart sees to it that a new cache has all that it needs for its first start. It begins again with what was lost with a host: the prepared data, or a primary.
+func (ctl *controller) readyToStart(c *records.Cache) bool {
+	switch {
+	case c.FromSnapshot != "" && c.StagedData == "" && !backups.HasSnapshot(ctl.s, c.FromSnapshot): // another host has it: see mirror
+		if !ctl.snapshotWaitReported && time.Since(ctl.pace.busySince) > slowThreshold && !ctl.pace.busySince.IsZero() {
+			ctl.snapshotWaitReported = true
+			ctl.s.Event(c, "%s is waiting for a host that has snapshot %s", c.Title(), c.FromSnapshot)
+		}
+		return false
+	case c.StagedData != "" && ctl.lacksData(c):
+		ctl.restage(c)
+		return false
+	}
+	return true
+}
+
+// lacksData tells that data was prepared on another host, and not all shards have theirs.
+func (ctl *controller) lacksData(c *records.Cache) bool {
+	return slices.ContainsFunc(c.Shards, func(sh *records.Shard) bool {
+		m := ctl.members[sh.Primary]
+		return !m.hostLost && m.discovered && m.settings == "" && (!ctl.s.HasStagedData(c) || !datadir.Exists(m.dir) && !datadir.Exists(c.DataOf(sh)))
+	})
+}
+
+// restage has the data prepared on this host, and removes what nodes have got of it that have not begun.
+func (ctl *controller) restage(c *records.Cache) {
+	for _, m := range ctl.members {
+		if m.settings == "" && !ctl.remove(m) {
+			return
+		}
+	}
+	ctl.log.Warn("the host that staged the data is no longer the leader: staging it again")
+	ctl.change(func(c *records.Cache) { c.Rewrite, c.StagedData, c.Status = true, "", records.StatusCreating })
+}
+
+// replaceLost gives the role of a new shard's primary whose host is silent to another node, or has it begin on another host. true: something has changed.
+func (ctl *controller) replaceLost(c *records.Cache) bool {
+	for _, sh := range c.Shards {
+		if !ctl.members[sh.Primary].hostLost || ctl.candidate(c, sh) != nil || sh.Node(sh.Primary).Joined && !ctl.empty(c, sh) { // then the nodes of the cluster decide
+			continue
+		}
+		at := slices.IndexFunc(sh.Nodes, func(n *records.Node) bool { return !ctl.members[n.ID].hostLost })
+		if at < 0 {
+			if ctl.move(c, sh, sh.Node(sh.Primary)) {
+				return true
+			}
+			continue
+		}
+		next := sh.Nodes[at].ID
+		if ctl.remove(ctl.members[next]) {
+			ctl.log.Warn("the host of a new primary is unreachable: starting another node as the primary", "was", sh.Primary, "is", next)
+			ctl.change(func(c *records.Cache) {
+				sh := c.Shard(sh.ID)
+				sh.ResetMembership()
+				if sh.Primary = next; c.FromCache != nil {
+					c.FromCache.Copied = false
+				}
+			})
+		}
+		return true
+	}
+	return false
+}
+
+// placeData puts what a new cache begins with into the directory of a primary. Its settings are written afterwards: a node that has them has its data.
+func (ctl *controller) placeData(c *records.Cache, sh *records.Shard, m *member) error {
+	if m.id != sh.Primary || m.settings != "" {
+		return nil
+	}
+	if c.StagedData == "" && c.FromSnapshot == "" {
+		return nil
+	}
+	if err := os.MkdirAll(m.dir, 0o700); err != nil {
+		return err
+	}
+	switch {
+	case c.StagedData == "":
+		return backups.LinkSnapshot(ctl.s, c, sh, m.dir)
+	case c.Cluster:
+		return datadir.LinkFiles(c.DataOf(sh), m.dir)
+	}
+	return datadir.MoveFiles(c.DataOf(sh), m.dir)
+}
+
+// restoreFits watches the primaries of a new cache while they load their data, and fails the cache if that exceeds
+// maxmemory. The size of a file says too little about the memory that it takes. false: the pass must not go on.
+func (ctl *controller) restoreFits(c *records.Cache) bool {
+	if !c.Fresh || c.FromSnapshot == "" && c.StagedData == "" {
+		return true
+	}
+	limit := ctl.s.MaxMemory(c)
+	for _, sh := range c.Shards {
+		m := ctl.members[sh.Primary]
+		if !m.info.Responding || m.conn == nil || m.restoreChecked {
+			continue
+		}
+		text, err := m.conn.Do(machine.PollTimeout, "INFO", "memory", "stats")
+		if err != nil {
+			m.disconnect()
+			return false
+		}
+		// A cache that was full must be restorable into the same node type, where its data may take a little more.
+		used := machine.InfoNumber(text, "used_memory") - machine.InfoNumber(text, "mem_clients_normal")
+		if m.info.Loading && used > max(c.Memory, limit+limit/4) || !m.info.Loading && (used > limit+limit/100 || machine.InfoNumber(text, "evicted_keys") > 0) {
+			ctl.reject(c, fmt.Sprintf("the data of node group %s needs more than the %s that %s has for data. Delete it, and restore into a larger node type or more node groups",
+				sh.ID, state.Mib(limit), c.NodeType))
+			return false
+		}
+		m.restoreChecked = !m.info.Loading
+	}
+	return true
+}
+
+// reject fails a new cache for good. Its servers are removed, so that no client finds a part of the data.
+func (ctl *controller) reject(c *records.Cache, why string) {
+	if ctl.changeIf(func(_ *state.State, now *records.Cache) bool { return now.Status != records.StatusDeleting }, func(c *records.Cache) { c.Status, c.Rejected = records.StatusFailed, true }) != nil {
+		ctl.log.Error("cannot restore the cache", "reason", why)
+		ctl.s.Event(c, "%s cannot be restored: %s", c.Title(), why)
+	}
+}
+
+// stopRejected removes the servers and endpoints of a rejected cache. true: none is left.
+func (ctl *controller) stopRejected(c *records.Cache) bool {
+	if ctl.stopped {
+		return true
+	}
+	if ctl.observe(c); !ctl.cancelJob() {
+		return false
+	}
+	for _, m := range ctl.members {
+		if !ctl.remove(m) {
+			return false
+		}
+	}
+	ctl.closeEndpoints(c)
+	ctl.stopped = true
+	return true
+}
+
+// rewrite gets the data of a new cache, before its first server starts. calm: nothing is to be done about it any more.
+func (ctl *controller) rewrite(c *records.Cache) (settled bool) {
+	dir, what := backups.StagingDir(ctl.s, c), "snapshot "+c.FromSnapshot
+	switch {
+	case len(c.FromFiles) > 0:
+		what = strings.Join(c.FromFiles, ", ")
+	case c.FromTime != nil:
+		what = "the data of " + c.FromTime.Of
+	}
+	return ctl.loadInitialData(c, what, func(ctx context.Context) error { return backups.StageData(ctx, ctl.s, c, dir) }, func(c *records.Cache) { c.Rewrite, c.StagedData, c.StagedOn = false, dir, ctl.s.HostID() })
+}
+
+// copyFromCache has a new cache get its strings. calm: nothing is to be done about it any more.
+func (ctl *controller) copyFromCache(c *records.Cache) (settled bool) {
+	primary := c.Shards[0].Primary
+	return ctl.loadInitialData(c, "the keys of "+c.FromCache.ID, func(ctx context.Context) error { return backups.CopyStrings(ctx, ctl.s, c) }, func(c *records.Cache) { c.FromCache.Copied = c.Shards[0].Primary == primary })
+}

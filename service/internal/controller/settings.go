@@ -1,0 +1,191 @@
+//go:build linux
+
+// The files from which a node's server has its settings and its users.
+
+package controller
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/cachesrv/cachesrv/config/replacing"
+	"github.com/cachesrv/cachesrv/service/internal/ca"
+	"github.com/cachesrv/cachesrv/service/internal/datadir"
+	"github.com/cachesrv/cachesrv/service/internal/parameters"
+	"github.com/cachesrv/cachesrv/service/internal/records"
+	"github.com/cachesrv/cachesrv/service/internal/state"
+)
+
+// nodeSettings is what the server of a node is started with. What it is told on the command line besides, replicaof, is not the same for all of its life.
+func nodeSettings(s *state.State, c *records.Cache, n *records.Node) map[string]string {
+	all := map[string]string{
+		"bind": n.Address, "port": records.PortOf(c), "unixsocket": datadir.ServerSocket, "unixsocketperm": "700", "sockets-from": datadir.ControlSocket, "logfile": "log", "dir": s.NodeDir(n.ID),
+		"protected-mode": "no", "maxclients": "65000",
+	}
+	if networks := s.NetworkRules().AllowFrom(c); networks != "" {
+		all["allow-from"] = networks
+	}
+	reserved := s.ApplyParameters(c, all)
+	all["maxmemory"] = strconv.FormatInt(c.Memory/100*(100-reserved), 10)
+	if needsLease(s, c) {
+		all["lease-file"] = filepath.Join(s.Options.Dir, datadir.LeaseFile)
+	}
+	if evictionSuspended(c, n) {
+		all["maxmemory-policy"] = "noeviction"
+	}
+
+	driverOf(c).configure(s, c, n, all)
+	return all
+}
+
+// writeSettings brings a node's files up to date.
+func writeSettings(s *state.State, c *records.Cache, n *records.Node, m *member) error {
+	settings, users, err := renderFiles(s, c, n)
+	if err == nil {
+		err = os.MkdirAll(m.dir, 0o700)
+	}
+	if err != nil {
+		return err
+	}
+	if users != "" {
+		if err := replacing.File(filepath.Join(m.dir, datadir.UsersFile), users, 0o600); err != nil {
+			return err
+		}
+	}
+	if err := replacing.File(filepath.Join(m.dir, datadir.SettingsFile), settings, 0o600); err != nil {
+		return err
+	}
+	m.settings, m.users = settings, users
+	return nil
+}
+
+func renderFiles(s *state.State, c *records.Cache, n *records.Node) (settings, users string, err error) {
+	s = s.Pin()
+	all := nodeSettings(s, c, n)
+	s.TranslatePaths(n, all)
+	text, err := yaml.Marshal(all) // in the order of the names
+	return string(text), driverOf(c).users(s, c), err
+}
+
+// certify gives the node a certificate that is good for all addresses of its cache.
+func (m *member) certify(by *ca.Authority, c *records.Cache) error {
+	if _, err := by.Issue(m.dir, c.Addresses()...); err != nil {
+		return err
+	}
+	text, err := os.ReadFile(filepath.Join(m.dir, ca.CertFile))
+	m.cert = ca.FirstCertificate(text)
+	return err
+}
+
+// needsCertificate reports whether the node's certificate is about to expire, or is of a former authority.
+func (m *member) needsCertificate(by *ca.Authority) bool {
+	return m.cert != nil && (by.ShouldRenew(m.cert.NotAfter) || by.Superseded(m.cert))
+}
+
+// readSettings finds out what a server that runs already was told.
+func (m *member) readSettings() {
+	settings, _ := m.machine.Read(m.id, datadir.SettingsFile)
+	users, _ := m.machine.Read(m.id, datadir.UsersFile)
+	cert, _ := m.machine.Read(m.id, ca.CertFile)
+	m.settings, m.users, m.cert = string(settings), string(users), ca.FirstCertificate(cert)
+}
+
+// configRevision says from which records the settings were made that a keeper's servers have.
+type configRevision struct {
+	record        *records.Cache
+	configVersion int // Service.shared
+}
+
+// syncSettings tells the servers what has changed in their settings and users. done: all of them know.
+func (ctl *controller) syncSettings(c *records.Cache) (done bool) {
+	now := configRevision{c, ctl.s.ConfigVersion()}
+	if ctl.applied == now && !ctl.expiring() {
+		return true
+	}
+	done = true
+	for _, sh := range c.Shards {
+		for _, n := range sh.Nodes {
+			if m := ctl.members[n.ID]; m.up() {
+				done = ctl.syncNodeSettings(c, n, m) && done
+			} else if !m.hostLost {
+				done = false // its start, or the next look
+			}
+		}
+	}
+	if done {
+		ctl.applied = now
+	}
+	return done
+}
+
+// expiring tells that some server needs another certificate.
+func (ctl *controller) expiring() bool {
+	for _, m := range ctl.members {
+		if m.needsCertificate(ctl.s.CA) {
+			return true
+		}
+	}
+	return false
+}
+
+func (m *member) requestReload() {
+	m.reloadSentAt = time.Now()
+	m.process.Reload()
+}
+
+// syncNodeSettings brings one server up to date. true: it is, and has said so.
+func (ctl *controller) syncNodeSettings(c *records.Cache, n *records.Node, m *member) bool {
+	if m.loads > 0 && m.info.Loads <= m.loads { // it may not have heard, if it is on another host
+		if time.Since(m.reloadSentAt) > slowThreshold {
+			m.requestReload()
+		}
+		return false
+	}
+	m.loads = 0
+	settings, users, err := renderFiles(ctl.s, c, n)
+	expires := c.TLS && m.needsCertificate(ctl.s.CA)
+	if err == nil && settings == m.settings && users == m.users && !expires {
+		return true
+	}
+	had := *m
+	newUsers, behind := users != m.users, err == nil && parameters.NeedsRestart(c, m.settings, settings)
+	if err == nil && c.TLS && (expires || !strings.Contains(m.settings, ca.CertFile)) { // it was started without
+		err = errors.Join(os.MkdirAll(m.dir, 0o700), m.certify(ctl.s.CA, c))
+	}
+	if err == nil {
+		err = writeSettings(ctl.s, c, n, m)
+	}
+	if err == nil {
+		err = m.machine.Deliver(m.id)
+	}
+	if err != nil {
+		ctl.failed("cannot write the node's settings", m.id, err)
+		m.settings, m.users, m.cert = had.settings, had.users, had.cert // so that it is tried again
+		return false
+	}
+	m.loads = m.info.Loads
+	if m.requestReload(); behind {
+		ctl.changeNode(n.ID, func(n *records.Node) { n.PendingReboot = true })
+	}
+	if newUsers {
+		if err := driverOf(c).loadUsers(m); err != nil {
+			ctl.failed("the server cannot load its ACL file", m.id, err)
+			m.users = "" // again
+			return false
+		}
+	}
+	m.log.Info("asked the server to reload its settings")
+	return false // its replicas may connect anew for them, which the next look sees
+}
+
+// evictionSuspended reports whether a node receives slots in a scale-in or in its rollback. It runs with noeviction
+// meanwhile, so that a migration which does not fit fails instead of evicting keys.
+func evictionSuspended(c *records.Cache, n *records.Node) bool {
+	return c.Unbalanced && !n.Leaving && (c.RollingBack || c.LosesShards())
+}

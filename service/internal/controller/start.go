@@ -1,0 +1,74 @@
+//go:build linux
+
+// The start of a node's server.
+
+package controller
+
+import (
+	"time"
+
+	"github.com/cachesrv/cachesrv/service/internal/machine"
+	"github.com/cachesrv/cachesrv/service/internal/records"
+)
+
+// start begins a node's server. One that has ended soon after its start waits longer each time.
+func (ctl *controller) start(c *records.Cache, sh *records.Shard, n *records.Node) {
+	m := ctl.members[n.ID]
+	if m.hostLost || time.Now().Before(m.retry) {
+		return
+	}
+	if m.recovering && m.failures == 0 {
+		ctl.s.NodeEvent(c, n.ID, "Recovering cache nodes %s", n.ID)
+	}
+	if n.ID != sh.Primary && !c.Cluster {
+		_, now := ctl.record().Find(n.ID) // the record may have changed in this pass
+		if now == nil {
+			return
+		}
+		ctl.recordRank(now, ctl.rankAtStart(c, sh, now))
+	}
+	m.failures++
+	m.retry = time.Now().Add(restartBackoff.after(m.failures))
+	m.startedAt = time.Now()
+	p, err := ctl.launch(c, sh, n, m)
+	if err != nil {
+		ctl.failed("cannot start the server", m.id, err)
+		m.discovered, m.exitReason = false, err.Error() // it may run without our having heard of it
+	} else {
+		if m.attach(p); n.PendingReboot {
+			ctl.changeNode(n.ID, func(n *records.Node) { n.PendingReboot = false })
+		}
+		m.log.Info("server started", "pid", p.PID, "address", c.HostPort(n.Address), "primary", n.ID == sh.Primary)
+	}
+	if m.failures == maxStartFailures {
+		ctl.s.Event(c, "Cannot start cache node %s: %s", n.ID, m.exitReason)
+	}
+	if m.failures == maxStartFailures && c.Status == records.StatusCreating {
+		ctl.change(func(c *records.Cache) {
+			if c.Status == records.StatusCreating {
+				c.Status = records.StatusFailed
+			}
+		})
+	}
+}
+
+// maxStartFailures is how many starts in a row may fail before a new cache counts as failed. The keeper goes on trying.
+const maxStartFailures = 6
+
+func (ctl *controller) launch(c *records.Cache, sh *records.Shard, n *records.Node, m *member) (*machine.Server, error) {
+	if err := ctl.placeData(c, sh, m); err != nil {
+		return nil, err
+	}
+	if err := writeSettings(ctl.s, c, n, m); err != nil {
+		return nil, err
+	}
+	if c.TLS {
+		if err := m.certify(ctl.s.CA, c); err != nil {
+			return nil, err
+		}
+	}
+	if err := m.machine.Deliver(m.id); err != nil {
+		return nil, err
+	}
+	return m.machine.Launch(m.id, driverOf(c).launchArgs(c, sh, n)...)
+}

@@ -1,0 +1,2 @@
+// Package datadir names and manipulates the files in the service's directory.
+package datadir

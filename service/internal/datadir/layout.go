@@ -1,0 +1,42 @@
+//go:build linux
+
+// The names of files in the service's directory and in a node's, and the lock on the former.
+
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+
+	"github.com/cachesrv/cachesrv/core/vfs"
+)
+
+// LeaseFile is in the service's directory. Nodes read it.
+const LeaseFile = "lease"
+
+const (
+	ServerSocket  = "server.sock"
+	ControlSocket = "desk.sock"
+)
+
+const MetricsDir = "metrics"
+
+// OutgoingDir has what is written for nodes on other hosts, until they have it.
+const OutgoingDir = "outgoing"
+
+func Lock(dir string) (io.Closer, error) {
+	lock, err := vfs.OS.Lock(filepath.Join(dir, "lock"))
+	if errors.Is(err, vfs.ErrLocked) {
+		return nil, fmt.Errorf("another service is using %s", dir)
+	}
+	return lock, err
+}
+
+const (
+	SettingsFile = "settings.yaml"
+	UsersFile    = "users.acl"
+)
+
+const DumpFile = "dump.rdb"

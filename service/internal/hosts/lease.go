@@ -1,0 +1,177 @@
+//go:build linux
+
+// lease: for how long this host has a part in the service. Its primaries take writes only as long, since afterwards others may take their places.
+
+package hosts
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/cachesrv/cachesrv/engine/lease"
+	"github.com/cachesrv/cachesrv/service/internal/datadir"
+	"github.com/cachesrv/cachesrv/service/internal/machine"
+	"github.com/cachesrv/cachesrv/service/internal/records"
+)
+
+const (
+	hostLease        = 3 * time.Second
+	heartbeatPeriod  = hostLease / 8
+	heartbeatTimeout = hostLease / 4
+	leadershipWindow = hostLease / 6 // for how long a host is sure to lead after the others have confirmed that, which they do two to five times a second
+)
+
+func (h *Hosts) leasePath() string { return filepath.Join(h.o.Dir, datadir.LeaseFile) }
+
+// renew asks the leading host again and again. newID: a lease that is still running was granted to this host under another ID.
+func (h *Hosts) renew(newID bool) {
+	self := heartbeat{h.member.ID(), h.describe()}
+	t := time.NewTicker(heartbeatPeriod)
+	defer t.Stop()
+	was := false
+	met := sync.OnceFunc(func() { close(h.leased) })
+	for {
+		requested := lease.Now()
+		primaries, err := h.requestLease(&self)
+		if err == nil && (newID || lease.Read(h.leasePath()) == 0) {
+			err = h.fenceDeposed(primaries)
+			newID = newID && err != nil
+		}
+		if err == nil {
+			err = lease.Write(h.leasePath(), requested+hostLease)
+		}
+		if is := err == nil; is != was {
+			was = is
+			if is {
+				met()
+				h.log.Info("this host has a lease from the leader")
+			} else {
+				h.log.Warn("the leader of the service does not respond: this host's primaries may fail over in a few seconds", "error", err)
+			}
+		}
+		select {
+		case <-t.C:
+		case <-h.quit:
+			return
+		}
+	}
+}
+
+// fenceDeposed fences servers that have been primaries and are not by now. The lease was over, so others may have taken their places, and would not be heard of here.
+func (h *Hosts) fenceDeposed(primaries []string) error {
+	nodes, err := h.local.Nodes()
+	if err != nil {
+		return err
+	}
+	for _, node := range nodes {
+		settings, _ := h.local.Read(node, datadir.SettingsFile)
+		if slices.Contains(primaries, node) || !bytes.Contains(settings, []byte("lease-file:")) {
+			continue
+		}
+		p, err := h.local.Find(node)
+		if err != nil {
+			return err
+		}
+		if p == nil {
+			continue
+		}
+		if err := h.fence(node); err != nil {
+			h.log.Warn("stopping a server that may have been a primary before the host was disconnected", "node", node, "error", err)
+			p.Kill()
+		}
+	}
+	return nil
+}
+
+// fence makes a server that is a primary a replica of its own address. Unlike a kill, that keeps the writes which only
+// its memory has, so that it can save them before its next full sync.
+func (h *Hosts) fence(node string) error {
+	for _, table := range []string{records.TableGroups, records.TableClusters} {
+		for _, text := range h.state().Rows[table] {
+			c := &records.Cache{}
+			if json.Unmarshal(text, c) != nil {
+				continue
+			}
+			if _, n := c.Find(node); n != nil {
+				return machine.FenceNode(h.local, c, n)
+			}
+		}
+	}
+	return errors.New("the node belongs to no cache")
+}
+
+// heartbeat is what a host says of itself.
+type heartbeat struct {
+	ID   string
+	Host records.Host
+}
+
+var errNotLeading = errors.New("the service currently has no leader")
+
+// requestLease gives the nodes of this host that are primaries.
+func (h *Hosts) requestLease(self *heartbeat) (primaries []string, err error) {
+	if h.member.Leads() {
+		return h.grant(self)
+	}
+	leader := h.member.Leader()
+	if leader == "" {
+		return nil, errNotLeading
+	}
+	text, err := json.Marshal(self)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), heartbeatTimeout)
+	defer cancel()
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+leader+"/renew", bytes.NewReader(text))
+	if err != nil {
+		return nil, err
+	}
+	resp, err := h.rpc.RoundTrip(r)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		return nil, errNotLeading
+	}
+	return primaries, json.NewDecoder(resp.Body).Decode(&primaries)
+}
+
+// grant has the Service answer, if it is here. Without a word from the others that this host leads it gives no leases, not even to itself: the next leader counts on that.
+func (h *Hosts) grant(of *heartbeat) ([]string, error) {
+	h.mu.Lock()
+	r := h.term
+	h.mu.Unlock()
+	if r == nil || r.failed.Load() || time.Since(h.member.Confirmed()) > leadershipWindow {
+		return nil, errNotLeading
+	}
+	return r.leader.Heartbeat(of.ID, of.Host)
+}
+
+// agentRoutes are for other hosts.
+func (h *Hosts) agentRoutes() http.Handler {
+	m := http.NewServeMux()
+	m.Handle("/", h.agent.routes())
+	m.HandleFunc("POST /renew", func(w http.ResponseWriter, r *http.Request) {
+		of := &heartbeat{}
+		err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 1<<16)).Decode(of)
+		primaries := []string(nil)
+		if err == nil {
+			primaries, err = h.grant(of)
+		}
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			return
+		}
+		_ = json.NewEncoder(w).Encode(primaries) // who has left asks again
+	})
+	return m
+}

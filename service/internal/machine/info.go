@@ -1,0 +1,77 @@
+//go:build linux
+
+// The state of a server, as it reports it in INFO.
+
+package machine
+
+import (
+	"net"
+	"strconv"
+	"strings"
+
+	"github.com/cachesrv/cachesrv/service/internal/records"
+)
+
+// Fenced reports whether the server of n follows its own address.
+func (s *Info) Fenced(c *records.Cache, n *records.Node) bool {
+	return s.Replica && s.Primary == c.HostPort(n.Address)
+}
+
+// AheadOf reports whether a replica has more of a primary's history than that has. A higher offset alone does not show
+// it: a former primary may have writes of its own beyond the failover.
+func (s *Info) AheadOf(primary *Info, inSync bool) bool {
+	descends := s.PrevReplID == primary.ReplID && primary.Offset <= s.PrevOffset
+	return s.Offset > primary.Offset && (inSync || primary.Offset == 0 || s.ReplID == primary.ReplID || descends)
+}
+
+// Info is what a server last said of itself; the zero value, if it did not answer.
+type Info struct {
+	Responding  bool
+	Loading     bool
+	Replica     bool
+	Primary     string // host:port that it follows
+	InSync      bool   // the link to the primary is up, and all data was copied
+	FullSync    bool
+	Unfit       bool  // a replica that must not be promoted, as when it cannot apply a write
+	FailingOver bool  // it is handing its role over
+	Cluster     bool  // it is in cluster mode
+	Writable    bool  // in cluster mode: it takes writes, and can become part of another cluster
+	Candidates  int64 // in cluster mode: replicas that could take over
+	Voters      int64 // in cluster mode: nodes that decide together; 0: the server runs an older program, which does not say
+	HasQuorum   bool  // in cluster mode: what it says of the cluster is what the nodes have decided
+	Fenceable   bool  // memcached: it obeys lease-file
+	Offset      int64
+	Loads       int64 // how often it has read its settings; 0: the server runs an older program, which does not say
+
+	GroupStatus string // in cluster mode: group_status; "": the server runs an older program
+	GroupReason string
+
+	ReplID     string // replication ID
+	PrevReplID string // the ID before the last failover, which is valid up to formerEnd
+	PrevOffset int64
+}
+
+func ParseInfo(info string) Info {
+	lines := map[string]string{}
+	for line := range strings.SplitSeq(info, "\r\n") {
+		if name, value, is := strings.Cut(line, ":"); is {
+			lines[name] = value
+		}
+	}
+	number := func(name string) int64 {
+		n, _ := strconv.ParseInt(lines[name], 10, 64)
+		return n
+	}
+	s := Info{Cluster: lines["redis_mode"] == "cluster", Loading: lines["loading"] == "1", Replica: lines["role"] == "slave", Offset: number("master_repl_offset"), Candidates: number("group_heirs"), Voters: number("group_voters"), HasQuorum: lines["group_in_touch"] == "1", Writable: lines["group_takes_writes"] == "1", Loads: number("config_loads")}
+	s.FailingOver = lines["master_failover_state"] != "no-failover" && lines["master_failover_state"] != ""
+	s.GroupStatus, s.GroupReason = lines["group_status"], lines["group_status_reason"]
+	s.Fenceable = lines["lease_supported"] == "1"
+	s.ReplID, s.PrevReplID, s.PrevOffset = lines["master_replid"], lines["master_replid2"], number("second_repl_offset")-1
+	if s.Replica {
+		s.Unfit = lines["slave_priority"] == "0"
+		s.Primary = net.JoinHostPort(lines["master_host"], lines["master_port"])
+		s.FullSync = lines["master_sync_in_progress"] == "1"
+		s.InSync = lines["master_link_status"] == "up" && !s.FullSync && !s.Unfit
+	}
+	return s
+}

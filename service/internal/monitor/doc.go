@@ -1,0 +1,2 @@
+// Package monitor collects the metrics and logs of nodes.
+package monitor

@@ -1,0 +1,167 @@
+//go:build linux
+
+// Readings of all nodes for their metrics, every minute, over connections of their own: those of the keepers are the keepers'.
+
+package monitor
+
+import (
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/service/internal/machine"
+	"github.com/cachesrv/cachesrv/service/internal/records"
+	"github.com/cachesrv/cachesrv/service/internal/state"
+	"github.com/cachesrv/cachesrv/service/metrics"
+)
+
+// collector belongs to the goroutine that observes.
+type collector struct {
+	s        *state.State
+	links    map[string]*machine.Conn // by node
+	recorder *metrics.Recorder
+}
+
+// CollectMetrics reads the figures of all nodes at each full minute, and does what follows from them.
+func CollectMetrics(s *state.State, then func(now time.Time)) {
+	o := &collector{s, map[string]*machine.Conn{}, metrics.NewRecorder(s.Metrics)}
+	defer func() {
+		for _, l := range o.links {
+			l.Socket.Close()
+		}
+	}()
+	for {
+		now := time.Now()
+		if err := o.recorder.Record(now, o.readings()); err != nil {
+			s.Log.Warn("cannot record metrics", "error", err)
+		}
+		if err := s.Alarms.Evaluate(now); err != nil {
+			s.Log.Warn("cannot record alarm states", "error", err)
+		}
+		then(now)
+		next := time.NewTimer(time.Until(now.Truncate(time.Minute).Add(time.Minute)))
+		select {
+		case <-next.C:
+		case <-s.Ctx.Done():
+			next.Stop()
+			return
+		}
+	}
+}
+
+// sample is a node, and what became of asking it.
+type sample struct {
+	cache *records.Cache
+	node  *records.Node
+	link  *machine.Conn
+	metrics.Reading
+}
+
+// readings asks all servers at once, so that those that hang do not hold up the others. One that does not answer in time is left out.
+func (o *collector) readings() (list []metrics.Reading) {
+	caches := o.s.Caches()
+	var nodes []*sample
+	for _, c := range caches {
+		for _, sh := range c.Shards {
+			for _, n := range sh.Nodes {
+				if c.Kind().Partitioned && n.ID != sh.Primary {
+					continue // a standby has the number of its primary
+				}
+				nodes = append(nodes, &sample{c, n, o.links[n.ID], metrics.Reading{Node: MetricNode(c, sh, n)}})
+				delete(o.links, n.ID)
+			}
+		}
+	}
+	for _, l := range o.links { // of nodes that are gone
+		l.Socket.Close()
+	}
+	clear(o.links)
+	var all sync.WaitGroup
+	for _, a := range nodes {
+		all.Add(1)
+		engine.Go("metrics of "+a.node.ID, o.s.Log, func() {
+			defer all.Done()
+			if err := a.read(o.s.MachineOf(a.node.Host)); err != nil {
+				o.s.Log.Debug("cannot read a node's metrics", "node", a.node.ID, "error", err)
+			}
+		})
+	}
+	all.Wait()
+	addLags(nodes)
+	machines := map[string]map[string]float64{}
+	for _, a := range nodes {
+		if a.link == nil {
+			if a.Figures != nil {
+				list = append(list, a.Reading)
+			}
+			continue
+		}
+		o.links[a.node.ID] = a.link
+		host := a.node.Host
+		if _, known := machines[host]; !known {
+			figures, err := o.s.MachineOf(host).Metrics()
+			if err != nil { // its nodes have all other metrics
+				o.s.Log.Debug("cannot read a host's metrics", "host", host, "error", err)
+			}
+			machines[host] = figures
+		}
+		maps.Copy(a.Figures, machines[host])
+		list = append(list, a.Reading)
+		if o.recorder.Families == nil {
+			o.recorder.Families = machine.ProtocolOf(a.cache).Families(a.link)
+		}
+	}
+	return list
+}
+
+// addLags gives each replica the lag that its primary reports. Whatever a failed read has left is dropped first.
+func addLags(nodes []*sample) {
+	byID := map[string]*sample{}
+	for _, a := range nodes {
+		if byID[a.node.ID] = a; a.link == nil {
+			a.Figures = nil
+		}
+	}
+	for _, a := range nodes {
+		sh, _ := a.cache.Find(a.node.ID)
+		for _, other := range sh.Nodes { // the record may not know of a failover yet
+			if primary := byID[other.ID]; primary != nil && primary != a {
+				a.AddLag(primary.Reading, a.node.Address)
+			}
+		}
+	}
+}
+
+func MetricNode(c *records.Cache, sh *records.Shard, n *records.Node) metrics.Node {
+	switch {
+	case c.Kind().Partitioned:
+		return metrics.Node{Cluster: c.ID, Number: sh.ID, Memcached: c.Kind().Protocol == records.ProtocolMemcached}
+	case c.Group:
+		return metrics.Node{Cluster: n.ID, Number: "0001", Group: c.ID}
+	}
+	return metrics.Node{Cluster: n.ID, Number: "0001"}
+}
+
+// read asks over the connection that there is, or over a new one. After an error there is none.
+func (a *sample) read(on machine.Machine) (err error) {
+	if a.link != nil {
+		if err := a.ask(); err == nil {
+			return nil
+		}
+		a.link.Socket.Close() // the server may have been started anew
+	}
+	if a.link, err = machine.Connect(on, a.cache, a.node.ID, machine.PollTimeout); err != nil {
+		return err
+	}
+	if err = a.ask(); err != nil {
+		a.link.Socket.Close()
+		a.link = nil
+	}
+	return err
+}
+
+func (a *sample) ask() (err error) {
+	a.Figures, err = machine.ProtocolOf(a.cache).Metrics(a.link, a.cache)
+	return err
+}

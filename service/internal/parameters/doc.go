@@ -1,0 +1,2 @@
+// Package parameters maps ElastiCache's engine versions and parameters to server settings.
+package parameters

@@ -1,0 +1,123 @@
+//go:build linux
+
+// plan: at which addresses this host accepts for others, by the records of all caches.
+
+package proxy
+
+import (
+	"bytes"
+	"encoding/json"
+	"net"
+	"slices"
+	"strconv"
+
+	quorum "github.com/cachesrv/cachesrv/engine/group/member"
+	"github.com/cachesrv/cachesrv/service/internal/records"
+)
+
+// target is a server on another host, at its own address.
+type target struct{ host, address string }
+
+// plan says where this host has to accept for others, and what its own servers have.
+type plan struct {
+	to    map[string][]target
+	of    map[string]*records.Cache // whose clients come there
+	own   map[string]bool
+	known map[string]bool // all addresses
+}
+
+func planFor(host string, caches []*records.Cache) *plan {
+	p := &plan{map[string][]target{}, map[string]*records.Cache{}, map[string]bool{}, map[string]bool{}}
+	for _, c := range caches {
+		for _, address := range c.Addresses() {
+			p.known[c.HostPort(address)] = true
+		}
+		// point has an endpoint lead to nodes, unless one of them is here and accepts there itself.
+		point := func(address string, nodes []*records.Node) {
+			if address == "" || len(nodes) == 0 || slices.ContainsFunc(nodes, func(n *records.Node) bool { return n.Host == host }) {
+				return
+			}
+			p.of[c.HostPort(address)] = c
+			for _, n := range nodes {
+				p.to[c.HostPort(address)] = append(p.to[c.HostPort(address)], target{n.Host, c.HostPort(n.Address)})
+			}
+		}
+		var all []*records.Node
+		for _, sh := range c.Shards {
+			var readers []*records.Node
+			for _, n := range sh.Nodes {
+				at := []string{c.HostPort(n.Address)}
+				p.of[at[0]] = c
+				if c.Cluster { // its nodes speak to each other at another port
+					at = append(at, net.JoinHostPort(n.Address, strconv.Itoa(quorum.ControlPort(c.Port))))
+				}
+				for _, address := range at {
+					if p.known[address] = true; n.Host == host {
+						p.own[address] = true
+					} else {
+						p.to[address] = []target{{n.Host, address}}
+					}
+				}
+				if n.ID != sh.Primary && n.Synced {
+					readers = append(readers, n)
+				}
+			}
+			first := []*records.Node{sh.Node(sh.Primary)}
+			if len(readers) == 0 {
+				readers = first
+			}
+			point(sh.Endpoint, first)
+			point(sh.Reader, readers)
+			all = append(all, sh.Nodes...)
+		}
+		point(c.Configuration, all)
+		for _, f := range c.RetiredAddresses {
+			point(f.Address, []*records.Node{c.FallbackNode()})
+		}
+	}
+	return p
+}
+
+// decoded is a record, and what it was read from.
+type decoded struct {
+	text json.RawMessage
+	c    *records.Cache
+}
+
+// caches reads what has changed since it was called last.
+func (f *Proxy) caches(a *records.Replicated) (list []*records.Cache) {
+	now := map[string]decoded{}
+	for _, table := range []string{records.TableGroups, records.TableClusters} {
+		for id, text := range a.Rows[table] {
+			name := table + "/" + id
+			d := f.read[name]
+			if !bytes.Equal(d.text, text) {
+				d = decoded{text, &records.Cache{}}
+				if err := json.Unmarshal(text, d.c); err != nil {
+					f.log.Error("cannot read a record", "record", name, "error", err)
+					continue
+				}
+			}
+			now[name] = d
+			list = append(list, d.c)
+		}
+	}
+	f.read = now
+	return list
+}
+
+// access reads who may connect.
+func (f *Proxy) access(a *records.Replicated) records.NetworkRules {
+	return records.NetworkRules{Networks: readTable[records.Network](f, a, records.TableNetworks), Subnets: readTable[records.SubnetGroup](f, a, records.TableSubnetGroups)}
+}
+
+func readTable[R any](f *Proxy, a *records.Replicated, table string) map[string]*R {
+	rows := map[string]*R{}
+	for id, text := range a.Rows[table] {
+		rows[id] = new(R)
+		if err := json.Unmarshal(text, rows[id]); err != nil {
+			f.log.Error("cannot read a record", "record", table+"/"+id, "error", err)
+		}
+	}
+	return rows
+}

@@ -1,0 +1,66 @@
+//go:build linux
+
+// Changes that callers make to a cache, which become events when its servers have them.
+
+package records
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// DescribeChanges says what is asked for, in the words of the events that tell that it is done.
+func DescribeChanges(was, is *Cache) (list []string) {
+	add := func(format string, values ...any) { list = append(list, fmt.Sprintf(format, values...)) }
+	before, after := was.NodeNames(), is.NodeNames()
+	for _, name := range after {
+		if !slices.Contains(before, name) {
+			add("Added cache node %s", name)
+		}
+	}
+	for _, name := range before {
+		if !slices.Contains(after, name) {
+			add("Removed cache node %s", name)
+		}
+	}
+	for _, one := range []struct{ what, was, is string }{
+		{"Engine", was.Engine + " " + was.Version, is.Engine + " " + is.Version},
+		{"Node type", was.NodeType, is.NodeType},
+		{"Parameter group", was.Parameters, is.Parameters},
+		{"Security groups", strings.Join(was.SecurityGroups, ", "), strings.Join(is.SecurityGroups, ", ")},
+		{"User group", strings.Join(was.Users, ", "), strings.Join(is.Users, ", ")},
+		{"Cluster mode", was.desiredMode(), is.desiredMode()},
+		{"Encryption in transit", was.encryptionLabel(), is.encryptionLabel()},
+	} {
+		if one.was != one.is {
+			add("%s changed from %s to %s", one.what, orNone(one.was), orNone(one.is))
+		}
+	}
+	if !slices.Equal(was.Tokens, is.Tokens) {
+		add("AUTH token changed")
+	}
+	return list
+}
+
+// desiredMode is the cluster mode that the cache has, or goes over to.
+func (c *Cache) desiredMode() string {
+	if c.Enabling {
+		return ModeEnabled
+	}
+	return c.Mode()
+}
+
+func (c *Cache) encryptionLabel() string {
+	if !c.TLS {
+		return "off"
+	}
+	return c.EncryptionMode()
+}
+
+func orNone(text string) string {
+	if text == "" {
+		return "none"
+	}
+	return text
+}

@@ -1,0 +1,51 @@
+//go:build linux
+
+// The cluster mode and the encryption mode of a cache.
+
+package records
+
+import "slices"
+
+const (
+	ModePreferred = "preferred" // as each client likes
+	ModeRequired  = "required"
+)
+
+func (c *Cache) EncryptionMode() string {
+	if c.TLSOptional {
+		return ModePreferred
+	}
+	return ModeRequired
+}
+
+const (
+	ModeDisabled   = "disabled"
+	ModeCompatible = "compatible"
+	ModeEnabled    = "enabled"
+)
+
+func (c *Cache) Mode() string {
+	switch {
+	case c.Cluster:
+		return ModeEnabled
+	case c.Compatible:
+		return ModeCompatible
+	}
+	return ModeDisabled
+}
+
+// Clustered tells whether a node's server is in cluster mode.
+func (c *Cache) Clustered(n *Node) bool { return n.ClusterMode || c.Cluster && !c.Enabling }
+
+// StopEnabling leaves a group in compatible mode. Its primary must not be in cluster mode yet.
+func (c *Cache) StopEnabling() {
+	c.Enabling = false
+	sh := c.Shards[0]
+	sh.Nodes = slices.DeleteFunc(sh.Nodes, func(n *Node) bool { return n.Temporary })
+	for _, n := range sh.Nodes {
+		n.ClusterMode = false
+	}
+}
+
+// WantsToken tells whether clients come in by an AUTH token. Users take its place.
+func (c *Cache) WantsToken() bool { return len(c.Tokens) > 0 && len(c.Users) == 0 }

@@ -1,0 +1,161 @@
+//go:build linux
+
+// The hosts of the service, as the one that leads knows them.
+
+package state
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cachesrv/cachesrv/service/internal/machine"
+	"github.com/cachesrv/cachesrv/service/internal/records"
+)
+
+// Fleet is the leader's view of the hosts of a multi-host service, for one term. It is safe for concurrent use.
+type Fleet interface {
+	records.Backend
+	// Self returns the ID and the description of this host.
+	Self() (id string, self records.Host)
+	// Machine returns the host with an ID.
+	Machine(id string) machine.Machine
+	// RecordHeartbeat records a heartbeat.
+	RecordHeartbeat(id string)
+	// Late reports whether a host has missed heartbeats, so that a request to it would probably time out.
+	Late(id string) bool
+	// Lost reports whether the lease of a host has expired, so that none of its primaries accepts writes.
+	Lost(id string) bool
+	// ExpiredFor returns the time since the lease of a host ran out. It is negative while the lease lasts.
+	ExpiredFor(id string) time.Duration
+	// Forget removes a host from the Raft configuration.
+	Forget(id string) error
+}
+
+// registerSelf records this host, and assigns it the nodes and files from when it was the only one.
+func (s *State) registerSelf() error {
+	if err := s.RecordHost(s.Fleet.Self()); err != nil {
+		return err
+	}
+	if err := s.replicateExistingFiles(); err != nil {
+		return err
+	}
+	for _, c := range s.Caches() { // of when this host was the only one
+		if c.Shards[0].Nodes[0].Host != "" {
+			continue
+		}
+		if _, err := s.TableOf(c.Group).Change(c.ID, func(c *records.Cache) error {
+			for _, sh := range c.Shards {
+				for _, n := range sh.Nodes {
+					n.Host = s.HostID()
+				}
+			}
+			return nil
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// RecordHost stores the description of a host if it has changed.
+func (s *State) RecordHost(id string, what records.Host) error {
+	if old := s.Hosts().Rows[id]; old != nil && *old == what {
+		return nil
+	}
+	if err := s.Hosts().Put(id, &what); err != nil {
+		return err
+	}
+	s.Log.Info("a host joined the service", "address", what.Address, "zone", what.Zone, "memory", Gib(what.Memory))
+	return nil
+}
+
+// MachineOf is the host with an id.
+func (s *State) MachineOf(host string) machine.Machine {
+	if s.Fleet == nil || host == "" {
+		return s.Local
+	}
+	return s.Fleet.Machine(host)
+}
+
+// HostLost tells that the servers of a host take no writes, since it has not been heard of for too long.
+func (s *State) HostLost(host string) bool {
+	return s.Fleet != nil && host != "" && s.Fleet.Lost(host)
+}
+
+// HostLate tells that a host does not answer at the moment.
+func (s *State) HostLate(host string) bool {
+	return s.Fleet != nil && host != "" && s.Fleet.Late(host)
+}
+
+// MultiHost tells whether there is more than one host.
+func (s *State) MultiHost() bool { return len(s.Hosts().Rows) > 1 }
+
+// Zones are three where there is one machine: callers name them, and expect them back. Else they are those of the hosts, some of them twice if there are fewer.
+func (s *State) Zones() []string {
+	if !s.MultiHost() {
+		return []string{s.Options.Region + "a", s.Options.Region + "b", s.Options.Region + "c"}
+	}
+	var zones []string
+	for _, h := range s.Hosts().Rows {
+		zones = append(zones, h.Zone)
+	}
+	slices.Sort(zones)
+	zones = slices.Compact(zones)
+	for i := 0; len(zones) < 3; i++ {
+		zones = append(zones, zones[i])
+	}
+	return zones
+}
+
+// TotalMemory is what all hosts have for caches; 0: nobody knows.
+func (s *State) TotalMemory() (all int64) {
+	if s.Fleet == nil {
+		return s.Options.Memory
+	}
+	for _, h := range s.Hosts().Rows {
+		if h.Memory == 0 {
+			return 0
+		}
+		all += h.Memory
+	}
+	return all
+}
+
+// TranslatePaths changes paths below this host's service directory into those of a node's host.
+func (s *State) TranslatePaths(n *records.Node, settings map[string]string) {
+	if s.Fleet == nil || s.Hosts().Rows[n.Host] == nil {
+		return
+	}
+	for name, value := range settings {
+		if rest, is := strings.CutPrefix(value, s.Options.Dir+"/"); is {
+			settings[name] = filepath.Join(s.Hosts().Rows[n.Host].Dir, rest)
+		}
+	}
+}
+
+// OwnZone returns the zone of this host in a multi-host service.
+func (s *State) OwnZone() string {
+	_, self := s.Fleet.Self()
+	return self.Zone
+}
+
+// DialNode is a connection to a redis besides its keeper's.
+func (s *State) DialNode(c *records.Cache, id string, timeout time.Duration) (*machine.Conn, error) {
+	_, n := c.Find(id)
+	if n == nil {
+		return nil, fmt.Errorf("%s no longer has a node %s", c.ID, id)
+	}
+	return machine.Connect(s.MachineOf(n.Host), c, id, timeout)
+}
+
+// HostID is this host; "": it is the only one.
+func (s *State) HostID() string {
+	if s.Fleet == nil {
+		return ""
+	}
+	id, _ := s.Fleet.Self()
+	return id
+}
