@@ -303,3 +303,4 @@ tasks:
       - go test ./config -run Reference -update
       - go test ./engine/redis -run Reference -update
       - go test ./engine/memcached -run Docs -update
+      - go test ./service/internal/actions -run Reference -update

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Who may call the API from other machines, and has to sign requests.
+// Access keys, with which remote callers sign API requests.
 
 package service
 
@@ -14,10 +14,10 @@ import (
 	"github.com/cachesrv/cachesrv/config/bom"
 )
 
-// accessFile has an access key and its secret a line.
+// accessFile has one access key and its secret per line.
 const accessFile = "access-keys"
 
-// Keys reads the secrets by access key. Without the file there are none, and only this machine may call.
+// Keys returns the secrets by access key. Without the file it returns none, and only local requests are allowed.
 func Keys(dir string) (map[string]string, error) {
 	path := filepath.Join(dir, accessFile)
 	lines, err := bom.ReadLines(path)
@@ -31,7 +31,8 @@ func Keys(dir string) (map[string]string, error) {
 	for _, line := range lines {
 		words := strings.Fields(line.Text)
 		if len(words) != 2 {
-			return nil, fmt.Errorf("%s:%d: expected an access key and its secret", path, line.Number) // the line may be a secret
+			// The line may be a secret.
+			return nil, fmt.Errorf("%s:%d: expected an access key and its secret", path, line.Number)
 		}
 		keys[words[0]] = words[1]
 	}

@@ -22,7 +22,7 @@ import (
 // shutdownTimeout is how long StopCaches waits for a server to save its data.
 const shutdownTimeout = 10 * time.Minute
 
-// StopCaches ends all servers of a directory in order, so that they have their data on the disk. No service may have it.
+// StopCaches shuts down all servers of a directory cleanly, so that they save their data. No service may be using it.
 func StopCaches(dir string, log hclog.Logger) (ended int, err error) {
 	lock, err := vfs.OS.Lock(filepath.Join(dir, "lock"))
 	if errors.Is(err, vfs.ErrLocked) {

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Which function answers which action of the API.
+// The tables that map API actions to their handlers.
 
 package actions
 
@@ -12,7 +12,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// ElastiCache are all that the service can do. Others are answered by package api.
+// ElastiCache returns the supported actions of ElastiCache. Package api answers the others.
 func ElastiCache(s *state.State) api.Table {
 	return api.Table{
 		"CreateReplicationGroup":           handle(s, createReplicationGroup),
@@ -77,7 +77,7 @@ func ElastiCache(s *state.State) api.Table {
 	}
 }
 
-// CloudWatch are what the service can do of CloudWatch's API.
+// CloudWatch returns the supported actions of CloudWatch.
 func CloudWatch(s *state.State) api.Table {
 	table := s.MetricQueries().Actions()
 	maps.Copy(table, s.Alarms.Actions())

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Auto scaling: each minute the service compares caches with the policies and schedules that they have, and asks its own API for more or fewer nodes.
+// Auto scaling: every minute, policies and schedules are evaluated and caches are resized through the API actions.
 
 package actions
 
@@ -20,22 +20,22 @@ import (
 	"github.com/cachesrv/cachesrv/service/scaling"
 )
 
-// Scaler belongs to the goroutine that observes.
+// Scaler is used only by the goroutine that collects metrics.
 type Scaler struct {
 	s          *state.State
-	capacities map[string]capacityState // by the names of targets
-	lastRun    time.Time                // the last time
+	capacities map[string]capacityState // by target ID
+	lastRun    time.Time
 }
 
-// capacityState is since when a cache has had so many nodes, all of them serving.
+// capacityState records since when a cache has been available with its current capacity.
 type capacityState struct {
 	nodes     int
 	since     time.Time
-	retry     time.Time // not before, after a change that could not be made
-	lastError string    // why it could not
+	retry     time.Time // the earliest retry after a failed resize
+	lastError string    // why that resize failed
 }
 
-// scaledCache finds the cache of a target, nil if it is gone.
+// scaledCache returns the cache of a target, or nil if it has been deleted.
 func scaledCache(s *state.State, d *dimension, resource string) *records.Cache {
 	kind, id, _ := strings.Cut(resource, "/")
 	if kind != d.kind {
@@ -44,7 +44,7 @@ func scaledCache(s *state.State, d *dimension, resource string) *records.Cache {
 	return s.TableOf(kind == "replication-group").Rows[id]
 }
 
-// Scale looks at all targets. Metrics of the last minute are there.
+// Scale evaluates all targets. The metrics of the last minute must have been recorded.
 func (a *Scaler) Scale(now time.Time) {
 	now = now.Round(time.Minute)
 	targets := a.s.Targets().All()
@@ -64,7 +64,7 @@ func (a *Scaler) evaluate(t *records.ScalableTarget, at capacityState, now time.
 	s, d := a.s, dimensionOf(t.ScalableDimension)
 	c := scaledCache(s, d, t.ResourceId)
 	if c == nil {
-		return at, s.Targets().Remove(t.Id()) // or a later cache of this name would be scaled as well
+		return at, s.Targets().Remove(t.Id()) // otherwise a later cache with this name would be scaled too
 	}
 	t, err := a.runSchedules(t, now)
 	if err != nil {
@@ -93,7 +93,7 @@ func (a *Scaler) evaluate(t *records.ScalableTarget, at capacityState, now time.
 	return a.begin(c, d, t, at, decision, now)
 }
 
-// decide asks the policies. One whose metric cannot be read wants the nodes that there are.
+// decide evaluates the policies. A policy whose metric cannot be read keeps the current capacity.
 func (a *Scaler) decide(t *records.ScalableTarget, at capacityState, now time.Time) scaling.Decision {
 	size := scaling.Size{Nodes: at.nodes, Min: t.MinCapacity, Max: t.MaxCapacity, Since: at.since, LastOut: t.LastOut, LastIn: t.LastIn}
 	var policies []scaling.Tracking
@@ -119,7 +119,7 @@ func (a *Scaler) decide(t *records.ScalableTarget, at capacityState, now time.Ti
 
 const defaultCooldown = 300
 
-// metricOf names what a policy looks at.
+// metricOf returns the name of a policy's metric.
 func metricOf(c *autoscaling.TargetTrackingScalingPolicyConfiguration) string {
 	switch {
 	case c.PredefinedMetricSpecification != nil:
@@ -130,7 +130,7 @@ func metricOf(c *autoscaling.TargetTrackingScalingPolicyConfiguration) string {
 	return c.CustomizedMetricSpecification.MetricName
 }
 
-// measured is what a policy looks at, as queries of CloudWatch.
+// measured returns a policy's metric as CloudWatch queries.
 func measured(t *records.ScalableTarget, c *autoscaling.TargetTrackingScalingPolicyConfiguration) []cloudwatch.MetricDataQuery {
 	stat := func(m cloudwatch.Metric, statistic, unit string) *cloudwatch.MetricStat {
 		return &cloudwatch.MetricStat{Metric: &m, Period: 60, Stat: statistic, Unit: unit}
@@ -170,7 +170,7 @@ func measured(t *records.ScalableTarget, c *autoscaling.TargetTrackingScalingPol
 	return list
 }
 
-// runSchedules gives a target the bounds of what has become due.
+// runSchedules applies the capacity limits of the scheduled actions that are due.
 func (a *Scaler) runSchedules(t *records.ScalableTarget, now time.Time) (_ *records.ScalableTarget, err error) {
 	if t.SuspendedState != nil && value(t.SuspendedState.ScheduledScalingSuspended, false) {
 		return t, nil
@@ -186,7 +186,7 @@ func (a *Scaler) runSchedules(t *records.ScalableTarget, now time.Time) (_ *reco
 			a.s.Log.Warn("cannot parse a schedule", "target", t.ResourceId, "schedule", action.ScheduledActionName, "error", err)
 			continue
 		}
-		// What the service has missed while it was away is done late, up to a day.
+		// Actions that were missed while the service was down run up to a day late.
 		after := slices.MaxFunc([]time.Time{action.Ran, action.StartTime.Add(-time.Minute), a.lastRun, now.Add(-24 * time.Hour)}, time.Time.Compare)
 		until := now
 		if !action.EndTime.IsZero() && action.EndTime.Before(now) {
@@ -221,7 +221,7 @@ func (a *Scaler) runSchedules(t *records.ScalableTarget, now time.Time) (_ *reco
 	return cmp.Or(next, t), err
 }
 
-// scheduleOf reads the schedule of an action.
+// scheduleOf parses the schedule of an action.
 func scheduleOf(a *autoscaling.ScheduledAction) (*scaling.Schedule, error) {
 	zone, err := time.LoadLocation(cmp.Or(a.Timezone, "UTC"))
 	if err != nil {
@@ -234,7 +234,7 @@ func scheduleOf(a *autoscaling.ScheduledAction) (*scaling.Schedule, error) {
 	return scaling.ParseSchedule(a.Schedule, zone, begun)
 }
 
-// begin asks for another number of nodes. One that cannot be had is asked for again later, and told once.
+// begin requests a new capacity. A rejected request is reported once and retried later.
 func (a *Scaler) begin(c *records.Cache, d *dimension, t *records.ScalableTarget, at capacityState, to scaling.Decision, now time.Time) (capacityState, error) {
 	s := a.s
 	doing := records.Activity{ScalingActivity: autoscaling.ScalingActivity{
@@ -264,7 +264,7 @@ func (a *Scaler) begin(c *records.Cache, d *dimension, t *records.ScalableTarget
 	return capacityState{}, errors.Join(err, s.Activities.Add(doing))
 }
 
-// finish records that a change is over.
+// finish records the end of a scaling activity.
 func (a *Scaler) finish(c *records.Cache, d *dimension, t *records.ScalableTarget, nodes int, now time.Time) error {
 	s, done := a.s, *t.InProgress
 	done.EndTime, done.StatusCode = now.UTC(), "Successful"

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Auto scaling, with caches that are on record only, figures that the test makes up, and a clock of its own.
+// Auto scaling with caches that exist only as records, synthetic metrics and a simulated clock.
 
 package actions
 
@@ -28,7 +28,7 @@ type scalingTest struct {
 	scaler   *Scaler
 	recorder *metrics.Recorder
 	now      time.Time
-	used     map[string]float64 // seconds of processors, by node
+	used     map[string]float64 // CPU seconds by node
 }
 
 func newScalingTest(t *testing.T, caches ...*records.Cache) *scalingTest {
@@ -36,7 +36,7 @@ func newScalingTest(t *testing.T, caches ...*records.Cache) *scalingTest {
 	return &scalingTest{t, s, NewScaler(s), metrics.NewRecorder(s.Metrics), time.Now().Add(-24 * time.Hour).Truncate(time.Minute), map[string]float64{}}
 }
 
-// pass lets minutes go by in which every node uses so much of the processors. What is being changed is done a minute later.
+// pass simulates minutes at a CPU utilization. A modification completes one minute after it starts.
 func (p *scalingTest) pass(minutes int, percent float64) {
 	p.Helper()
 	for range minutes {
@@ -69,7 +69,7 @@ func (p *scalingTest) pass(minutes int, percent float64) {
 	}
 }
 
-func (p *scalingTest) told() string {
+func (p *scalingTest) eventLog() string {
 	text := ""
 	for _, e := range p.Events.Those(func(*state.Event) bool { return true }) {
 		text += e.Kind + " " + e.ID + ": " + e.Text + "\n"
@@ -101,7 +101,7 @@ func TestReplicasFollowTheLoad(t *testing.T) {
 		t.Errorf("%d replicas after a long while at 10 %%", n)
 	}
 	const reason = "replication-group shop: Auto scaling: scaling to 2 instead of 1 replicas per shard, because ElastiCacheReplicaEngineCPUUtilization was above 50 for 3 minutes, with an average of 80\n"
-	if told := p.told(); !strings.Contains(told, reason) || strings.Count(told, "\n") != 4 {
+	if told := p.eventLog(); !strings.Contains(told, reason) || strings.Count(told, "\n") != 4 {
 		t.Error(told)
 	}
 	done := statetest.Must[*autoscaling.DescribeScalingActivitiesOutput](t)(describeScalingActivities(t.Context(), p.State, &autoscaling.DescribeScalingActivitiesInput{ServiceNamespace: "elasticache"})).ScalingActivities
@@ -113,8 +113,8 @@ func TestReplicasFollowTheLoad(t *testing.T) {
 	}
 }
 
-// TestOnePolicyWithoutFigures: a policy whose metric cannot be read does not keep another one from adding nodes.
-func TestOnePolicyWithoutFigures(t *testing.T) {
+// TestPolicyWithoutMetrics: a policy whose metric cannot be read does not keep another one from adding nodes.
+func TestPolicyWithoutMetrics(t *testing.T) {
 	p := newScalingTest(t, statetest.Group(1))
 	statetest.Must[*autoscaling.RegisterScalableTargetOutput](t)(registerScalableTarget(t.Context(), p.State, &autoscaling.RegisterScalableTargetInput{
 		ResourceId: "replication-group/shop", ScalableDimension: replicasOf, MinCapacity: new(1), MaxCapacity: new(4)}))
@@ -150,11 +150,11 @@ func TestSchedulesSetTheBounds(t *testing.T) {
 	for _, want := range []int{1, 3, 2} { // the second schedule allows one to two
 		p.pass(4, 1)
 		if n := len(p.Clusters().Rows["mem"].Shards); n != want {
-			t.Errorf("%d nodes, want %d\n%s", n, want, p.told())
+			t.Errorf("%d nodes, want %d\n%s", n, want, p.eventLog())
 		}
 		p.pass(5, 1)
 	}
-	if told := p.told(); !strings.Contains(told, "cache-cluster mem: Auto scaling: scheduled action to3 set the capacity to between 3 and 4 nodes\n") {
+	if told := p.eventLog(); !strings.Contains(told, "cache-cluster mem: Auto scaling: scheduled action to3 set the capacity to between 3 and 4 nodes\n") {
 		t.Error(told)
 	}
 	if err := p.Clusters().Remove("mem"); err != nil {
@@ -166,7 +166,7 @@ func TestSchedulesSetTheBounds(t *testing.T) {
 	}
 }
 
-func TestScalingThatCannotBe(t *testing.T) {
+func TestInvalidScalingRequests(t *testing.T) {
 	c := statetest.Group(1)
 	c.Cluster = true
 	p := newScalingTest(t, c, &records.Cache{ID: "one", Shards: []*records.Shard{{}}, CacheSpec: records.CacheSpec{Engine: records.EngineRedis}})

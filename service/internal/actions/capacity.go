@@ -1,6 +1,6 @@
 //go:build linux
 
-// Capacity checks: data must fit into the nodes that are to hold it, or it would be evicted at the next write.
+// Capacity checks: data must fit into its new nodes, or it would be evicted at the next write.
 
 package actions
 
@@ -138,7 +138,7 @@ func checkMigration(s *state.State, c *records.Cache, bytes int64) error {
 	return nil
 }
 
-// primaryInfo gives a section of INFO of each shard whose primary answers.
+// primaryInfo returns a section of INFO from each shard whose primary responds.
 func primaryInfo(s *state.State, group bool, id, section string) (texts []string) {
 	c := s.TableOf(group).Rows[strings.ToLower(id)]
 	if c == nil {

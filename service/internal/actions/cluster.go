@@ -1,6 +1,6 @@
 //go:build linux
 
-// Cache clusters: memcached, single redis nodes, and the nodes of replication groups, which callers see as clusters too.
+// Cache clusters: Memcached clusters, standalone Redis nodes, and the nodes of replication groups.
 
 package actions
 
@@ -28,7 +28,7 @@ func createCacheCluster(_ context.Context, s *state.State, in *api.CreateCacheCl
 	return newCluster(s, in, nil)
 }
 
-// newCluster makes a cluster, which begins with the strings of another cache if from is not nil.
+// newCluster creates a cache cluster. If from is not nil, the strings of that cache are copied into it.
 func newCluster(s *state.State, in *api.CreateCacheClusterInput, from *records.CopySource) (_ *api.CreateCacheClusterOutput, err error) {
 	id, err := nameOf("CacheClusterId", in.CacheClusterId, 50)
 	if err != nil {
@@ -67,7 +67,7 @@ func newCluster(s *state.State, in *api.CreateCacheClusterInput, from *records.C
 	return &api.CreateCacheClusterOutput{CacheCluster: renderCluster(s, c, nil)}, nil
 }
 
-// configureCluster gives a new cluster its port and its password, and refuses a number of nodes that its engine does not have.
+// configureCluster sets the port and the password of a new cluster, and validates its number of nodes.
 func configureCluster(c *records.Cache, in *api.CreateCacheClusterInput) error {
 	if in.AuthToken != "" {
 		if err := SetToken(c, in.AuthToken, TokenSet); err != nil {
@@ -85,7 +85,7 @@ func configureCluster(c *records.Cache, in *api.CreateCacheClusterInput) error {
 	return nil
 }
 
-// completeCluster looks up what the request names, and gives the cluster its nodes.
+// completeCluster resolves the resources that the request names, and adds the cluster's nodes.
 func completeCluster(s *state.State, c *records.Cache, in *api.CreateCacheClusterInput) error {
 	if err := setLogs(s, c, in.LogDeliveryConfigurations); err != nil {
 		return err
@@ -113,7 +113,7 @@ func completeCluster(s *state.State, c *records.Cache, in *api.CreateCacheCluste
 	return setStandby(s, c, value(in.WarmStandbyEnabled, false))
 }
 
-// notClustered refuses the parameters of cluster mode for a cache that has a single node.
+// notClustered rejects a parameter group for cluster mode.
 func notClustered(s *state.State, c *records.Cache) error {
 	if g := s.FindParameters(c.Parameters); g != nil && g.Values[parameters.ClusterEnabled] == "yes" {
 		return api.InvalidParameterCombinationException.New("Cluster mode should be disabled in parameter group, but found it is enabled.")
@@ -125,7 +125,7 @@ func clusterExists(id string) error {
 	return api.CacheClusterAlreadyExistsFault.New("Cache cluster already exists: %s", id)
 }
 
-// addClusterNodes gives a cluster more nodes, each with data of its own.
+// addClusterNodes adds nodes to a cluster, each as a shard of its own.
 func addClusterNodes(s *state.State, c *records.Cache, count int, w zoneRequest) error {
 	zones, err := zonesFor(s, c, count, w)
 	if err != nil {
@@ -136,7 +136,7 @@ func addClusterNodes(s *state.State, c *records.Cache, count int, w zoneRequest)
 	}
 	each := 1
 	if c.Kind().Partitioned {
-		each = 2 // one for clients, which stays when a standby takes over
+		each = 2 // the second is for clients, and stays the same when a standby is promoted
 	}
 	addresses, err := s.AllocateAddresses(count*each, c.Port)
 	if err != nil {
@@ -144,7 +144,7 @@ func addClusterNodes(s *state.State, c *records.Cache, count int, w zoneRequest)
 	}
 	for i := range count {
 		c.LastNode++
-		number := 1 // the lowest that is free: Terraform takes it for granted that n nodes are those up to n
+		number := 1 // the lowest free number: Terraform assumes that n nodes are numbered 1 to n
 		for c.Shard(fmt.Sprintf("%04d", number)) != nil {
 			number++
 		}
@@ -164,7 +164,7 @@ func addClusterNodes(s *state.State, c *records.Cache, count int, w zoneRequest)
 	return nil
 }
 
-// joinGroup adds a replica under a name that the caller gives.
+// joinGroup adds a replica with a name that the caller has chosen.
 func joinGroup(s *state.State, id string, in *api.CreateCacheClusterInput) (_ *api.CreateCacheClusterOutput, err error) {
 	s = s.Begin()
 	defer s.End(&err)
@@ -199,7 +199,8 @@ func joinGroup(s *state.State, id string, in *api.CreateCacheClusterInput) (_ *a
 	return &api.CreateCacheClusterOutput{CacheCluster: renderCluster(s, c, n)}, nil
 }
 
-// checkSameSettings refuses a new replica that is to be otherwise than the other nodes of its group. Its tags are not looked at: a node has those of the group.
+// checkSameSettings rejects a new replica whose settings differ from its group's. Tags are ignored: a node has those of
+// its group.
 func checkSameSettings(c *records.Cache, in *api.CreateCacheClusterInput) error {
 	return rejectOverrides("a replica inherits the settings of "+c.ID, map[string]bool{
 		"Engine": differs(in.Engine, c.Engine), "EngineVersion": parameters.DiffersFrom(in.EngineVersion, c.Version), "CacheNodeType": differs(in.CacheNodeType, c.NodeType),
@@ -269,13 +270,13 @@ func modifyCacheCluster(_ context.Context, s *state.State, in *api.ModifyCacheCl
 	return &api.ModifyCacheClusterOutput{CacheCluster: renderCluster(s, c, nil)}, nil
 }
 
-// resizeCluster gives a memcached cluster another number of nodes.
+// resizeCluster changes the number of nodes of a Memcached cluster.
 func resizeCluster(s *state.State, c *records.Cache, count int, remove []string, w zoneRequest) error {
 	now := len(c.Shards)
 	switch {
 	case count == now && len(remove) == 0:
 		if w.mode != "" || len(w.each) > 0 {
-			_, err := zonesFor(s, c, 0, w) // the nodes stay where they are
+			_, err := zonesFor(s, c, 0, w) // validation only: no node moves
 			return err
 		}
 		return nil
@@ -295,7 +296,7 @@ func resizeCluster(s *state.State, c *records.Cache, count int, remove []string,
 			return api.InvalidParameterValueException.New("%s has no node %s", c.ID, id)
 		}
 		c.Shards = slices.Delete(c.Shards, at, at+1)
-		c.LastNode++ // clients with auto discovery look whether it has grown
+		c.LastNode++ // auto discovery clients watch this version
 	}
 	return nil
 }

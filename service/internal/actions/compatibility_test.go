@@ -1,6 +1,6 @@
 //go:build linux
 
-// Requests that ElastiCache and SNS accept or refuse, and what they make of a node's files.
+// Compatibility with the requests that ElastiCache and SNS accept or reject.
 
 package actions
 

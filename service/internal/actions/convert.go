@@ -1,6 +1,6 @@
 //go:build linux
 
-// A single redis becomes the primary of a group, and the primary of a group that ends a single redis. Its server runs on.
+// Converting a standalone Redis cluster into a group's primary and back, without restarting its server.
 
 package actions
 
@@ -17,7 +17,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// convertToGroup makes a group of a cache cluster, which becomes its primary. c has what the caller says of the group.
+// convertToGroup creates a group whose primary is an existing cache cluster. c has the group's requested settings.
 func convertToGroup(s *state.State, in *api.CreateReplicationGroupInput, c *records.Cache, l *layout) (_ *api.CreateReplicationGroupOutput, err error) {
 	if c.Cluster || c.Compatible {
 		return nil, unsupported("converting a cache cluster to a replication group in cluster mode")
@@ -52,7 +52,7 @@ func convertToGroup(s *state.State, in *api.CreateReplicationGroupInput, c *reco
 	return &api.CreateReplicationGroupOutput{ReplicationGroup: renderGroup(s, c)}, nil
 }
 
-// checkConvertible refuses to make a group of a cluster that cannot be its primary, or that is protected in another way than is asked for.
+// checkConvertible rejects a cluster that cannot be a primary, or whose settings differ from the requested ones.
 func checkConvertible(c *records.Cache, in *api.CreateReplicationGroupInput) error {
 	switch {
 	case c.Kind().Partitioned:
@@ -69,7 +69,8 @@ func checkConvertible(c *records.Cache, in *api.CreateReplicationGroupInput) err
 	})
 }
 
-// groupFromCluster is the record of a group whose only node is that of a cluster. g and d have what the caller says of the group; the rest is the cluster's.
+// groupFromCluster returns a group whose only node is that of old. Settings that g and d do not specify are inherited
+// from old.
 func groupFromCluster(s *state.State, old, g *records.Cache, d *details) (*records.Cache, error) {
 	err := errors.Join(checkTopic(s, d.topic), checkAccess(s, d.securityGroups, d.subnetGroup))
 	if err != nil {
@@ -94,7 +95,7 @@ func groupFromCluster(s *state.State, old, g *records.Cache, d *details) (*recor
 	return c, setWindows(c, d.retention, d.snapshotWindow, d.maintenanceWindow)
 }
 
-// addReplicas gives a group that has a primary its endpoints and the rest of its nodes.
+// addReplicas adds the endpoints and the replicas to a group that has only a primary.
 func addReplicas(s *state.State, c *records.Cache, l *layout) error {
 	sh, replicas, zones := c.Shards[0], l.replicas[0], l.zones[0]
 	if replicas > 0 {
@@ -116,7 +117,7 @@ func addReplicas(s *state.State, c *records.Cache, l *layout) error {
 	return consistent(c)
 }
 
-// retainPrimary has the primary of a group that is being deleted go on as a cache cluster.
+// retainPrimary turns the primary of a group that is being deleted into a cache cluster.
 func retainPrimary(s *state.State, g *records.Cache) error {
 	if g.Cluster {
 		return unsupported("retaining the primary of a group in cluster mode")

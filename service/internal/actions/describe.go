@@ -1,6 +1,6 @@
 //go:build linux
 
-// Replication groups and cache clusters, as callers see them.
+// Describing replication groups and cache clusters.
 
 package actions
 
@@ -68,7 +68,7 @@ func describeCacheClusters(ctx context.Context, s *state.State, in *api.Describe
 	return out, nil
 }
 
-// awaitSettled waits for a while until a cache is no more in the middle of a change.
+// awaitSettled waits up to describeWait for the current operation on a cache to end.
 func awaitSettled(ctx context.Context, s *state.State, group bool, id string) {
 	s.Await(ctx, describeWait, func() bool {
 		c := s.TableOf(group).Rows[id]
@@ -76,7 +76,7 @@ func awaitSettled(ctx context.Context, s *state.State, group bool, id string) {
 	})
 }
 
-// renderGroup is a replication group as callers see it.
+// renderGroup returns the API representation of a replication group.
 func renderGroup(s *state.State, c *records.Cache) *api.ReplicationGroup {
 	g := &api.ReplicationGroup{
 		ReplicationGroupId: c.ID, Description: c.Description, Status: statusOf(s, c), ARN: s.ARN("replicationgroup", c.ID), ReplicationGroupCreateTime: c.Created,
@@ -102,10 +102,10 @@ func renderGroup(s *state.State, c *records.Cache) *api.ReplicationGroup {
 	}
 	for _, sh := range c.Shards {
 		ng := api.NodeGroup{NodeGroupId: sh.ID, Status: g.Status, Slots: sh.Slots}
-		// An endpoint is told as soon as it is open: whoever connects earlier would be refused.
+		// Endpoints are reported only once they are open, so that no client is refused.
 		if c.Status != records.StatusCreating && !c.Cluster {
 			ng.PrimaryEndpoint, ng.ReaderEndpoint = renderEndpoint(c, sh.Endpoint), renderEndpoint(c, sh.Reader)
-			if c.Compatible { // whoever asks the primary for the nodes learns of all
+			if c.Compatible { // clients discover the other nodes through the primary
 				g.ConfigurationEndpoint = ng.PrimaryEndpoint
 			}
 		}
@@ -127,13 +127,13 @@ func renderGroup(s *state.State, c *records.Cache) *api.ReplicationGroup {
 	return g
 }
 
-// Whether the servers follow the parameter group.
+// The values of ParameterApplyStatus.
 const (
 	inSync        = "in-sync"
 	pendingReboot = "pending-reboot"
 )
 
-// renderCluster is a cache cluster as callers see it; n is the node of a replication group that it stands for, nil for a cluster of its own.
+// renderCluster returns the API representation of a standalone cluster, or of the node n of a replication group.
 func renderCluster(s *state.State, c *records.Cache, n *records.Node) *api.CacheCluster {
 	cc := &api.CacheCluster{
 		CacheClusterId: c.ID, CacheNodeType: c.NodeType, Engine: c.Engine, EngineVersion: c.Version, CacheClusterStatus: statusOf(s, c), CacheClusterCreateTime: c.Created,
@@ -190,13 +190,13 @@ func renderCluster(s *state.State, c *records.Cache, n *records.Node) *api.Cache
 		}
 	}
 	cc.NumCacheNodes, cc.ARN = new(len(cc.CacheNodes)), s.ARN("cluster", cc.CacheClusterId)
-	if c.Kind().Partitioned { // a group tells its own
+	if c.Kind().Partitioned { // a group's configuration endpoint is reported with the group
 		cc.ConfigurationEndpoint = renderEndpoint(c, c.Configuration)
 	}
 	return cc
 }
 
-// clusterNamed finds what callers know as a cache cluster: one of its own, or a node of a group.
+// clusterNamed resolves a CacheClusterId to a standalone cluster, or to a group and its node.
 func clusterNamed(s *state.State, id string) (*records.Cache, *records.Node) {
 	id = strings.ToLower(id)
 	if c := s.Clusters().Rows[id]; c != nil {

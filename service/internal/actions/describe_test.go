@@ -14,7 +14,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state/statetest"
 )
 
-// BenchmarkDescribe500Groups answers who asks for all groups, each with a primary and two replicas.
+// BenchmarkDescribe500Groups describes 500 groups with three nodes each.
 func BenchmarkDescribe500Groups(b *testing.B) {
 	var caches []*records.Cache
 	for i := range 500 {

@@ -1,6 +1,6 @@
 //go:build linux
 
-// What groups and clusters are created with alike.
+// The creation parameters that groups and clusters share.
 
 package actions
 
@@ -17,7 +17,6 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// details are what groups and clusters are created with alike.
 type details struct {
 	version, nodeType, parameters     string
 	tags                              []api.Tag
@@ -44,7 +43,7 @@ func clusterDetails(in *api.CreateCacheClusterInput) *details {
 	}
 }
 
-// setDetails checks the details of a new cache and writes them into its record.
+// setDetails validates the details of a new cache and sets them in its record.
 func setDetails(s *state.State, c *records.Cache, d *details) error {
 	if d.nodeType == "" {
 		return api.InvalidParameterCombinationException.New("CacheNodeType is required, for example cache.t4g.micro")
@@ -78,7 +77,7 @@ func setDetails(s *state.State, c *records.Cache, d *details) error {
 	return err
 }
 
-// setSourceSnapshot has a new cache begin with a snapshot's data, and with what it was made of where nothing else is asked for.
+// setSourceSnapshot makes a snapshot the initial data of a new cache, and the default for its node type and encryption.
 func setSourceSnapshot(s *state.State, c *records.Cache, name string, d *details) error {
 	if name == "" {
 		return nil
@@ -103,7 +102,7 @@ func setSourceSnapshot(s *state.State, c *records.Cache, name string, d *details
 	return nil
 }
 
-// snapshotEngine is the engine that a snapshot was made of; "": there is no such snapshot.
+// snapshotEngine returns the engine of a snapshot, or "" if there is no such snapshot.
 func snapshotEngine(s *state.State, snapshot string) string {
 	if r := s.Snapshots().Rows[strings.ToLower(snapshot)]; r != nil {
 		return r.Of.Engine

@@ -1,6 +1,6 @@
 //go:build linux
 
-// What can be scaled: replicas, shards, and the nodes of a memcached.
+// The scalable dimensions: replicas, shards and Memcached nodes.
 
 package actions
 
@@ -12,11 +12,10 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// dimension is what can be scaled.
 type dimension struct {
 	name    string
-	kind    string // of the resource's name
-	unit    string // in sentences
+	kind    string // the prefix of the ResourceId
+	unit    string // for messages
 	min     int
 	max     int
 	metrics map[string]predefined
@@ -24,7 +23,7 @@ type dimension struct {
 	resize  func(s *state.State, c *records.Cache, n int) error
 }
 
-// predefined is a metric that falls as nodes of a dimension come.
+// predefined is a metric that decreases as the dimension's capacity increases.
 type predefined struct{ metric, role string }
 
 var dimensions = []dimension{
@@ -88,7 +87,7 @@ func scaleNodes(s *state.State, c *records.Cache, n int) error {
 	return err
 }
 
-// shardsBeyond names the shards of a cache that are more than n, the latest first to go.
+// shardsBeyond returns the IDs of all shards after the first n.
 func shardsBeyond(c *records.Cache, n int) (ids []string) {
 	for _, sh := range c.Shards[min(n, len(c.Shards)):] {
 		ids = append(ids, sh.ID)

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Encryption in transit, which comes to a group and leaves it while clients are connected: by way of the mode in which they may speak TLS or not, at the same port.
+// Enabling and disabling encryption in transit online, through the mode that accepts both TLS and plaintext.
 
 package actions
 

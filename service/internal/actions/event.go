@@ -1,6 +1,6 @@
 //go:build linux
 
-// DescribeEvents: the latest comes first.
+// DescribeEvents, which lists the newest event first.
 
 package actions
 

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Replication groups: create, delete, describe.
+// Creating and deleting replication groups, and testing their failover.
 
 package actions
 
@@ -20,14 +20,14 @@ import (
 
 const (
 	MaxReplicas  = 5
-	describeWait = 5 * time.Second // for a cache that is being made: `aws … wait` looks every 15 s only
+	describeWait = 5 * time.Second // for an operation in progress: `aws … wait` polls only every 15 s
 )
 
 func createReplicationGroup(_ context.Context, s *state.State, in *api.CreateReplicationGroupInput) (*api.CreateReplicationGroupOutput, error) {
 	return newGroup(s, in, nil)
 }
 
-// newGroup makes a group, which begins with the strings of another cache if from is not nil.
+// newGroup creates a group. If from is not nil, the strings of that cache are copied into it.
 func newGroup(s *state.State, in *api.CreateReplicationGroupInput, from *records.CopySource) (_ *api.CreateReplicationGroupOutput, err error) {
 	c, l, err := groupFromRequest(s, in)
 	if err != nil {
@@ -60,7 +60,7 @@ func newGroup(s *state.State, in *api.CreateReplicationGroupInput, from *records
 	return &api.CreateReplicationGroupOutput{ReplicationGroup: renderGroup(s, c)}, nil
 }
 
-// groupFromRequest begins the record of a new group, with what the request says by itself.
+// groupFromRequest returns the part of a new group's record that follows from the request alone.
 func groupFromRequest(s *state.State, in *api.CreateReplicationGroupInput) (*records.Cache, *layout, error) {
 	id, err := nameOf("ReplicationGroupId", in.ReplicationGroupId, 40)
 	if err != nil {
@@ -97,7 +97,7 @@ func groupFromRequest(s *state.State, in *api.CreateReplicationGroupInput) (*rec
 	return c, l, backups.SetSourceFiles(s, c, in.SnapshotArns, l.cluster)
 }
 
-// setSecurity says how clients of a new group are encrypted, and by which password they come in.
+// setSecurity sets the encryption mode and the AUTH token of a new group.
 func setSecurity(c *records.Cache, in *api.CreateReplicationGroupInput) error {
 	if in.TransitEncryptionMode != "" {
 		if err := setEncryptionMode(c, in.TransitEncryptionMode); err != nil {
@@ -117,7 +117,7 @@ func setSecurity(c *records.Cache, in *api.CreateReplicationGroupInput) error {
 	return checkToken(c, in.AuthToken)
 }
 
-// completeGroup looks up what the request names, and gives the group its nodes.
+// completeGroup resolves the resources that the request names, and adds the group's nodes.
 func completeGroup(s *state.State, c *records.Cache, in *api.CreateReplicationGroupInput, l *layout) error {
 	d := groupDetails(in)
 	if err := setSourceSnapshot(s, c, in.SnapshotName, d); err != nil {
@@ -142,7 +142,7 @@ func groupExists(id string) error {
 	return api.ReplicationGroupAlreadyExistsFault.New("Replication group %s already exists.", id)
 }
 
-// addShards gives a group its nodes and their endpoints.
+// addShards adds the nodes and endpoints of a new group.
 func addShards(s *state.State, c *records.Cache, l *layout) error {
 	nodes := l.shards
 	for _, count := range l.replicas {
@@ -177,14 +177,14 @@ func addShards(s *state.State, c *records.Cache, l *layout) error {
 	return nil
 }
 
-// addNode gives a shard one more node, in the first of the zones that are left, or in the one with the fewest.
+// addNode adds a node to a shard, in the next of the requested zones or else in the least used one.
 func addNode(s *state.State, c *records.Cache, sh *records.Shard, address string, zones []string) {
 	number := &c.LastNode
 	if c.Cluster {
 		number = &sh.LastNode
 	}
 	for *number++; ; *number++ {
-		if other, _ := clusterNamed(s, c.NodeName(sh, *number)); other == nil { // a caller may have given the name to another cluster
+		if other, _ := clusterNamed(s, c.NodeName(sh, *number)); other == nil { // another cluster may have this name
 			break
 		}
 	}
@@ -197,7 +197,8 @@ func addNode(s *state.State, c *records.Cache, sh *records.Shard, address string
 	sh.Nodes = append(sh.Nodes, n)
 }
 
-// leastUsedZone is the zone with the fewest nodes of a shard; "": that of the host that suits best.
+// leastUsedZone returns the zone with the fewest nodes of a shard, or "" if placement is to choose the host and its
+// zone.
 func leastUsedZone(s *state.State, sh *records.Shard) string {
 	if s.MultiHost() {
 		return ""
@@ -209,7 +210,8 @@ func leastUsedZone(s *state.State, sh *records.Shard) string {
 	return slices.MinFunc(s.Zones(), func(a, b string) int { return count[a] - count[b] })
 }
 
-// inheritLayout has a new group be in cluster mode, with as many shards, if the snapshot that it begins with is and nothing else is asked for. It tells whether the parameter group is for cluster mode.
+// inheritLayout copies cluster mode and the number of shards from the source snapshot, unless the request specifies a
+// layout. It reports whether the parameter group enables cluster mode.
 func inheritLayout(s *state.State, in *api.CreateReplicationGroupInput) (cluster bool) {
 	s = s.Pin()
 	r := s.Snapshots().Rows[strings.ToLower(in.SnapshotName)]
@@ -220,7 +222,7 @@ func inheritLayout(s *state.State, in *api.CreateReplicationGroupInput) (cluster
 	return g != nil && g.Values[parameters.ClusterEnabled] == "yes"
 }
 
-// addUsers gives a cache user groups.
+// addUsers attaches user groups to a cache.
 func addUsers(s *state.State, c *records.Cache, groups []string) error {
 	for _, id := range groups {
 		id = strings.ToLower(id)
@@ -247,7 +249,7 @@ func deleteReplicationGroup(_ context.Context, s *state.State, in *api.DeleteRep
 		if !value(in.RetainPrimaryCluster, false) {
 			return markDeleting(s, c, in.FinalSnapshotIdentifier)
 		}
-		if c.Status != records.StatusAvailable { // what its primary is still to get would be lost
+		if c.Status != records.StatusAvailable { // pending changes to the primary would be lost
 			return busyGroup(c)
 		}
 		if err := markDeleting(s, c, in.FinalSnapshotIdentifier); err != nil {
@@ -261,7 +263,7 @@ func deleteReplicationGroup(_ context.Context, s *state.State, in *api.DeleteRep
 	return &api.DeleteReplicationGroupOutput{ReplicationGroup: renderGroup(s, c)}, nil
 }
 
-// markDeleting has a cache deleted, after a last snapshot if one is named.
+// markDeleting requests the deletion of a cache, after a final snapshot if last is not empty.
 func markDeleting(s *state.State, c *records.Cache, last string) error {
 	if to := copyTarget(s, c); to != nil {
 		return api.InvalidReplicationGroupStateFault.New("%s is still being copied to %s.", c.ID, to.ID)
@@ -287,7 +289,7 @@ func markDeleting(s *state.State, c *records.Cache, last string) error {
 	return nil
 }
 
-// changeGroup is change with the API's error for a group that is not there.
+// changeGroup is ChangeCache with the API's error for a missing group.
 func changeGroup(s *state.State, id string, f func(c *records.Cache) error) (*records.Cache, error) {
 	c, err := s.ChangeCache(true, strings.ToLower(id), f)
 	if err == nil && c == nil {
@@ -305,7 +307,7 @@ func setFailover(c *records.Cache, requested *bool) error {
 	return nil
 }
 
-// checkReplicas refuses a failover without so much as a replica. In cluster mode there may be none, and then none takes over.
+// checkReplicas rejects automatic failover and Multi-AZ without a replica. Cluster mode allows shards without replicas.
 func checkReplicas(c *records.Cache, replicas int) error {
 	switch {
 	case replicas == 0 && c.AutomaticFailover && !c.Cluster:

@@ -9,8 +9,8 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state/statetest"
 )
 
-// TestNamesOfNodes: a node's name is that of its directory, so no other cluster may have it.
-func TestNamesOfNodes(t *testing.T) {
+// TestNodeNamesAreUnique: a node's name is that of its directory, so no other cluster may have it.
+func TestNodeNamesAreUnique(t *testing.T) {
 	solo := []*records.Shard{{ID: "0001", Primary: "shop-001", Nodes: []*records.Node{{ID: "shop-001"}}}}
 	s := statetest.New(t, &records.Cache{ID: "shop-001", Shards: solo, CacheSpec: records.CacheSpec{Engine: records.EngineRedis}})
 	c := &records.Cache{ID: "shop", Group: true, CacheSpec: records.CacheSpec{Engine: records.EngineRedis, Port: 6379}}

@@ -1,6 +1,6 @@
 //go:build linux
 
-// DescribeHosts: the machines of the service, and what runs there. ElastiCache has no such action.
+// DescribeHosts, an extension of ElastiCache's API that lists the hosts and their nodes.
 
 package actions
 
@@ -52,7 +52,7 @@ func describeHosts(_ context.Context, s *state.State, _ *api.DescribeHostsInput)
 	return out, nil
 }
 
-// nodesByHost are the nodes of each host, by cache.
+// nodesByHost returns the nodes on each host, ordered by cache.
 func nodesByHost(s *state.State) map[string][]api.HostCacheNode {
 	on := map[string][]api.HostCacheNode{}
 	for _, c := range s.Caches() {

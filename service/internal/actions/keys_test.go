@@ -1,6 +1,6 @@
 //go:build linux
 
-// The key of a group that begins with an encrypted snapshot.
+// Encryption keys of snapshots and of the groups that are restored from them.
 
 package actions
 
@@ -34,8 +34,8 @@ func TestKeyOfSnapshot(t *testing.T) {
 	}
 }
 
-// TestSnapshotsOfAnotherKey: who asks for one does not get a snapshot without it.
-func TestSnapshotsOfAnotherKey(t *testing.T) {
+// TestSnapshotWithAnotherKey: a request for a different key is rejected, not ignored.
+func TestSnapshotWithAnotherKey(t *testing.T) {
 	s := statetest.New(t)
 	for _, test := range []struct {
 		c    records.Cache

@@ -1,6 +1,6 @@
 //go:build linux
 
-// layout: how many shards and replicas a new group has, and where its nodes are.
+// The layout of a new group.
 
 package actions
 
@@ -15,19 +15,19 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
 
-// layout is how many shards and replicas a new group has, and where its nodes are.
+// layout is the number of shards and replicas of a new group, and their slots and zones.
 type layout struct {
 	cluster  bool
 	shards   int
-	replicas []int      // of each shard
-	slots    []string   // likewise, as in 0-8191
-	zones    [][]string // likewise
-	ids      []string   // likewise; nil: 0001 and on
+	replicas []int      // per shard
+	slots    []string   // per shard, such as 0-8191
+	zones    [][]string // per shard
+	ids      []string   // per shard; nil for 0001 and up
 }
 
 const maxShards = 90
 
-// layoutOf reads the ways in which callers say it. cluster: the parameter group is for cluster mode.
+// layoutOf parses the alternative parameters for a layout. cluster is true if the parameter group enables cluster mode.
 func layoutOf(in *api.CreateReplicationGroupInput, cluster bool) (*layout, error) {
 	configured := len(in.NodeGroupConfiguration)
 	l := &layout{shards: value(in.NumNodeGroups, max(1, configured))}
@@ -67,5 +67,5 @@ func layoutOf(in *api.CreateReplicationGroupInput, cluster bool) (*layout, error
 	return l, eachSlotOnce(l.slots)
 }
 
-// fewest is the number of replicas that each shard has at least.
+// fewest returns the smallest number of replicas in any shard.
 func (l *layout) fewest() int { return slices.Min(l.replicas) }

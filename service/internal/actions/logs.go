@@ -17,7 +17,7 @@ import (
 
 var logGroup = regexp.MustCompile(`^[A-Za-z0-9_./#-]{1,512}$`)
 
-// setLogs changes what is delivered of a cache's logs.
+// setLogs applies changes to the log delivery configuration of a cache.
 func setLogs(s *state.State, c *records.Cache, wanted []api.LogDeliveryConfigurationRequest) error {
 	for _, w := range wanted {
 		if !c.Kind().LogDelivery {
@@ -46,7 +46,7 @@ func setLogs(s *state.State, c *records.Cache, wanted []api.LogDeliveryConfigura
 	return nil
 }
 
-// renderLogDelivery is what callers see of it.
+// renderLogDelivery returns the API representation of a cache's log delivery.
 func renderLogDelivery(s *state.State, c *records.Cache) []api.LogDeliveryConfiguration {
 	list := []api.LogDeliveryConfiguration{}
 	for _, d := range c.Logs {
@@ -63,7 +63,7 @@ func renderLogDelivery(s *state.State, c *records.Cache) []api.LogDeliveryConfig
 	return list
 }
 
-// Logs are what the service can do of CloudWatch Logs' API: read what was delivered.
+// Logs returns the supported actions of CloudWatch Logs, which read the delivered logs.
 func Logs(s *state.State) api.Table {
 	r := &logs.Reader{Dir: s.LogDir(""), ARN: func(group string) string {
 		return strings.Join([]string{"arn:aws:logs", s.Options.Region, state.Account, "log-group", group}, ":")

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Moving in: a group becomes a replica of a redis elsewhere, until that is told to end.
+// Online migration: a group replicates from an external Redis server until the migration is completed.
 
 package actions
 
@@ -18,7 +18,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// sourceOf checks where the data is to come from: a server that answers, and wants no password. bytes is the size of its data.
+// sourceOf checks that the source is a reachable primary without a password. bytes is the size of its dataset.
 func sourceOf(list []api.CustomerNodeEndpoint) (from records.MigrationSource, bytes int64, err error) {
 	if len(list) != 1 {
 		return records.MigrationSource{}, 0, api.InvalidParameterValueException.New("Specify exactly one endpoint: the primary of the source")
@@ -108,7 +108,7 @@ func completeMigration(_ context.Context, s *state.State, in *api.CompleteMigrat
 		if c.Migration == nil {
 			return api.ReplicationGroupNotUnderMigrationFault.New("Replication group %s has no migration in progress.", c.ID)
 		}
-		if c.Status != records.StatusAvailable && !in.Force { // not all of it is here
+		if c.Status != records.StatusAvailable && !in.Force { // the full sync has not finished
 			return busyGroup(c)
 		}
 		if overflow = checkMigration(s, c, used[c.Shards[0].ID].Used); overflow != nil && !in.Force {

@@ -14,7 +14,8 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// changeMode changes the mode of a group. In compatible mode its servers stay as they are, and answer clients in cluster mode too.
+// changeMode changes the cluster mode of a group. In compatible mode, the nodes stay standalone but also serve cluster
+// clients.
 func changeMode(c *records.Cache, mode string) error {
 	now := c.Mode()
 	switch {
@@ -40,8 +41,9 @@ func changeMode(c *records.Cache, mode string) error {
 	return nil
 }
 
-// addTemporaryReplica gives a group of two a third node while it goes over, if there is room for one: each of the others begins anew, and the group is to have a replica all the time.
-// The third is the first to be in the new mode.
+// addTemporaryReplica adds a third node to a two-node group while cluster mode is enabled, if there is capacity. The
+// other nodes are rebuilt in turn, and the group should always have a replica. The new node is the first in cluster
+// mode.
 func addTemporaryReplica(s *state.State, c *records.Cache) {
 	sh := c.Shards[0]
 	if !c.Enabling || len(sh.Nodes) != 2 || checkMemory(s, c.Memory) != nil || s.Fleet != nil && s.HostFor(c, sh, "", s.AllocatedMemory()) == "" {
@@ -54,7 +56,7 @@ func addTemporaryReplica(s *state.State, c *records.Cache) {
 	}
 }
 
-// onlyFirstDatabase refuses a group whose data has no place in cluster mode.
+// onlyFirstDatabase rejects a group with keys outside database 0.
 func onlyFirstDatabase(s *state.State, group string) error {
 	for _, text := range primaryInfo(s, true, group, "keyspace") {
 		if machine.UsesOtherDatabases(text) {

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Changes of replication groups, and of what groups and clusters have in common.
+// ModifyReplicationGroup, and the modifications that groups and clusters share.
 
 package actions
 
@@ -19,7 +19,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// modification is what ModifyReplicationGroup and ModifyCacheCluster can change alike.
+// modification has the parameters that ModifyReplicationGroup and ModifyCacheCluster share.
 type modification struct {
 	nodeType, version, parameters     string
 	retention                         *int
@@ -58,7 +58,7 @@ func modifyReplicationGroup(_ context.Context, s *state.State, in *api.ModifyRep
 	return &api.ModifyReplicationGroupOutput{ReplicationGroup: renderGroup(s, c)}, nil
 }
 
-// applyGroupModification does to the record of a group what ModifyReplicationGroup asks for.
+// applyGroupModification applies a ModifyReplicationGroup request to a record.
 func applyGroupModification(s *state.State, c *records.Cache, in *api.ModifyReplicationGroupInput, r *modification, used map[string]machine.Usage) error {
 	if reflect.DeepEqual(*in, api.ModifyReplicationGroupInput{ReplicationGroupId: in.ReplicationGroupId, ApplyImmediately: in.ApplyImmediately}) {
 		return nothingToModify()
@@ -113,7 +113,7 @@ func applyGroupModification(s *state.State, c *records.Cache, in *api.ModifyRepl
 	return consistent(c)
 }
 
-// changeEngine makes a redis a valkey, or the other way round. The version is the default if the caller names none.
+// changeEngine switches between Redis and Valkey, to the default version unless one is requested.
 func changeEngine(c *records.Cache, engine string, r *modification) error {
 	if engine == "" || strings.EqualFold(engine, c.Engine) {
 		return nil
@@ -130,7 +130,7 @@ func changeEngine(c *records.Cache, engine string, r *modification) error {
 	return nil
 }
 
-// changeUsers takes user groups from a cache, and gives it others.
+// changeUsers detaches and attaches user groups.
 func changeUsers(s *state.State, c *records.Cache, in *api.ModifyReplicationGroupInput) error {
 	c.Users = slices.DeleteFunc(c.Users, func(id string) bool {
 		return value(in.RemoveUserGroups, false) || slices.ContainsFunc(in.UserGroupIdsToRemove, func(gone string) bool { return strings.EqualFold(gone, id) })
@@ -147,7 +147,7 @@ func changeUsers(s *state.State, c *records.Cache, in *api.ModifyReplicationGrou
 	return nil
 }
 
-// setSnapshotNode chooses the node that the daily snapshots are made of.
+// setSnapshotNode selects the node for daily snapshots.
 func setSnapshotNode(c *records.Cache, id string) error {
 	if id == "" {
 		return nil
@@ -163,7 +163,7 @@ func setSnapshotNode(c *records.Cache, id string) error {
 	return nil
 }
 
-// requestPrimary wishes for another primary.
+// requestPrimary requests a switchover to a replica.
 func requestPrimary(s *state.State, c *records.Cache, id string) error {
 	if id == "" {
 		return nil
@@ -174,21 +174,21 @@ func requestPrimary(s *state.State, c *records.Cache, id string) error {
 		return api.InvalidParameterValueException.New("%s is not a node of %s", id, c.ID)
 	case id == sh.Primary:
 		return nil
-	case n.Staleness != "" && s.HostLost(sh.Node(sh.Primary).Host): // the caller accepts the loss of what it lacks
-	case !n.Synced && !c.Cluster: // whose nodes decide when it can be
+	case n.Staleness != "" && s.HostLost(sh.Node(sh.Primary).Host): // the caller accepts the loss of the latest writes
+	case !n.Synced && !c.Cluster: // in cluster mode, the nodes decide when to switch
 		return api.InvalidParameterCombinationException.New("%s is not in sync yet", id)
 	}
 	c.Switchover = &records.Switchover{Shard: sh.ID, Node: id}
 	return nil
 }
 
-// Whether the topic of a cache is told of its events.
+// The values of NotificationTopicStatus.
 const (
 	topicActive   = "active"
 	topicInactive = "inactive"
 )
 
-// consistent refuses a record that promises what it cannot hold.
+// consistent rejects a record that has too few replicas for its failover settings.
 func consistent(c *records.Cache) error {
 	for _, sh := range c.Shards {
 		if stay := len(sh.Staying()); stay > 0 {
@@ -200,9 +200,9 @@ func consistent(c *records.Cache) error {
 	return nil
 }
 
-// applyModification changes the record of a cache; used is what its shards hold.
+// applyModification applies r to the record of a cache. used is the memory usage by shard.
 func applyModification(s *state.State, c *records.Cache, r *modification, used map[string]machine.Usage) error {
-	c.Status = records.StatusModifying // until its servers know
+	c.Status = records.StatusModifying // until the nodes have the new settings
 	v, err := parameters.VersionOf(c.Engine, cmp.Or(r.version, c.Version))
 	if err != nil {
 		return err
@@ -260,7 +260,8 @@ func applyModification(s *state.State, c *records.Cache, r *modification, used m
 	return nil
 }
 
-// setWindows says when a cache is saved and when it is looked after, and for how many days its snapshots are kept. What the caller leaves out stays; in a new cache it is chosen to fit.
+// setWindows sets the snapshot retention and the snapshot and maintenance windows. Omitted values stay unchanged; a new
+// cache gets defaults that do not overlap.
 func setWindows(c *records.Cache, retention *int, snapshots, maintenance string) error {
 	if days := value(retention, 0); days < 0 || days > records.MaxRetention {
 		return api.InvalidParameterValueException.New("SnapshotRetentionLimit must be from 0 to %d days, not %d.", records.MaxRetention, days)
@@ -291,8 +292,8 @@ func setWindows(c *records.Cache, retention *int, snapshots, maintenance string)
 	return nil
 }
 
-// checkUpgrade refuses a version that is older than the cache's. c.Engine is the new engine already. From Valkey there
-// is a way back to the last Redis only.
+// checkUpgrade rejects a downgrade. c.Engine is already the new engine. Valkey can return only to the latest Redis
+// version.
 func checkUpgrade(c *records.Cache, to *parameters.Version) error {
 	from, err := parameters.VersionOf(c.Engine, c.Version)
 	if err != nil && c.Engine == records.EngineRedis {

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Networks under a name, as `cachesrv service allow` makes them. They are what the security groups and subnets of callers stand for, and say who may connect to a cache.
+// Named networks, which `cachesrv service allow` creates. They back security groups and subnets.
 
 package actions
 
@@ -17,9 +17,9 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-const maxRanges = 100 // of a name: a cache has up to five
+const maxRanges = 100 // per name; a cache has up to five names
 
-// allowNetworks records which networks a name stands for from now on; none: the name is forgotten.
+// allowNetworks replaces the address ranges of a named network. An empty list deletes it.
 func allowNetworks(_ context.Context, s *state.State, in *api.AllowNetworksInput) (_ *api.AllowNetworksOutput, err error) {
 	name, err := nameOf("Name", in.Name, 255)
 	if err != nil {
@@ -47,7 +47,7 @@ func allowNetworks(_ context.Context, s *state.State, in *api.AllowNetworksInput
 	return out, err
 }
 
-// rangeOf writes a network, and a single address as such.
+// rangeOf formats a prefix, omitting the length for a single address.
 func rangeOf(p netip.Prefix) string {
 	if p.IsSingleIP() {
 		return p.Addr().String()
@@ -55,7 +55,7 @@ func rangeOf(p netip.Prefix) string {
 	return p.String()
 }
 
-// removeNetwork removes a name that no cache has for a security group: everybody would be let in.
+// removeNetwork deletes a named network unless it is in use, which would open those caches to all clients.
 func removeNetwork(s *state.State, name string) error {
 	if s.Networks().Rows[name] == nil {
 		return api.InvalidParameterValueException.New("Security group %s not found", name)
@@ -85,7 +85,7 @@ func renderNetwork(s *state.State, n *records.Network) api.AllowedNetworks {
 	return api.AllowedNetworks{Name: n.Name, Networks: n.Networks, UsedBy: limitedBy(s, n.Name)}
 }
 
-// limitedBy are the caches to which a name's networks may connect.
+// limitedBy returns the caches whose access depends on a named network.
 func limitedBy(s *state.State, name string) (list []string) {
 	for _, c := range s.Caches() {
 		if slices.ContainsFunc(s.NetworkRules().LimitsOf(c), func(n *records.Network) bool { return n.Name == name }) {
@@ -95,7 +95,7 @@ func limitedBy(s *state.State, name string) (list []string) {
 	return list
 }
 
-// checkTopic refuses a topic that nobody would ever be told by.
+// checkTopic rejects a topic that does not exist.
 func checkTopic(s *state.State, arn string) error {
 	if arn != "" && s.TopicOf(arn) == nil {
 		return api.InvalidParameterValueException.New("Topic %s not found. Create it with: cachesrv aws sns create-topic --name NAME", arn)
@@ -103,7 +103,7 @@ func checkTopic(s *state.State, arn string) error {
 	return nil
 }
 
-// checkAccess refuses security groups that nobody has given networks to, and a subnet group that is not there: the caller would think that they protect the cache.
+// checkAccess rejects security groups and subnet groups that do not exist, because they would not protect the cache.
 func checkAccess(s *state.State, securityGroups []string, subnetGroup string) error {
 	for _, id := range securityGroups {
 		if s.Networks().Rows[strings.ToLower(id)] == nil {

@@ -15,12 +15,12 @@ import (
 
 const lastShardNumber = 9999
 
-// newShardIDs returns the ids of count new shards beside those that exist. asked has what the caller wants for the first
-// ones, "" for any. The others get the numbers after the highest.
+// newShardIDs returns the IDs of count new shards. requested has the caller's choices for the first ones, with "" for
+// any. The others get the numbers after the highest existing one.
 func newShardIDs(existing []*records.Shard, count int, requested []string) ([]string, error) {
 	taken, last := map[int]bool{}, 0
 	for _, sh := range existing {
-		n, _ := strconv.Atoi(sh.ID) // they are numbers
+		n, _ := strconv.Atoi(sh.ID) // stored IDs are numeric
 		taken[n], last = true, max(last, n)
 	}
 	ids := make([]string, count)
@@ -45,7 +45,7 @@ func newShardIDs(existing []*records.Shard, count int, requested []string) ([]st
 	return ids, nil
 }
 
-// nameShards gives the shards of a new group their ids. Without cluster mode the only shard is 0001.
+// nameShards assigns the shard IDs of a new group. Without cluster mode, the only shard is 0001.
 func (l *layout) nameShards(in *api.CreateReplicationGroupInput) (err error) {
 	var requested []string
 	for _, g := range in.NodeGroupConfiguration {

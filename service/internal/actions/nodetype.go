@@ -1,6 +1,6 @@
 //go:build linux
 
-// Node types: how much memory a node has by the name of its type.
+// Node types and their memory.
 
 package actions
 
@@ -21,10 +21,11 @@ import (
 	"github.com/cachesrv/cachesrv/service/nodetype"
 )
 
-// nodeTypesFile is the operator's own table, in the service's directory: a name and a size a line. It is read whenever a type is asked for.
+// nodeTypesFile is the operator's table in the service's directory, with a name and a size per line. It is read at each
+// use.
 const nodeTypesFile = "node-types"
 
-// loadNodeTypes gives the memory of every type in bytes. The operator's table takes precedence.
+// loadNodeTypes returns the memory of every type in bytes. The operator's table takes precedence.
 func loadNodeTypes(s *state.State) (map[string]int64, error) {
 	all := map[string]int64{}
 	for name, memory := range nodetype.Memory() {
@@ -55,7 +56,7 @@ func loadNodeTypes(s *state.State) (map[string]int64, error) {
 
 const smallestNode = 8 << 20
 
-// memoryOf is what a node of a type has, or the API's error.
+// memoryOf returns the memory of a node type, or an API error.
 func memoryOf(s *state.State, nodeType string) (int64, error) {
 	all, err := loadNodeTypes(s)
 	if err != nil {
@@ -68,7 +69,7 @@ func memoryOf(s *state.State, nodeType string) (int64, error) {
 	return size, nil
 }
 
-// checkMemory refuses what is more than the machine has left.
+// checkMemory rejects an allocation that exceeds the unallocated memory of all hosts.
 func checkMemory(s *state.State, more int64) error {
 	given := int64(0)
 	for _, c := range s.Caches() {
@@ -81,7 +82,7 @@ func checkMemory(s *state.State, more int64) error {
 		"Smaller node types can be defined in %s", state.Gib(s.TotalMemory()), state.Gib(given), state.Gib(more), filepath.Join(s.Options.Dir, nodeTypesFile))
 }
 
-// checkMemoryFor is room for so many nodes beside those that c has by now, of which its record may not know.
+// checkMemoryFor is checkMemory for more nodes, in addition to those that have been added to c but not stored yet.
 func checkMemoryFor(s *state.State, c *records.Cache, more int) error {
 	if old := s.TableOf(c.Group).Rows[c.ID]; old != nil {
 		more -= old.NodeCount()
@@ -89,7 +90,7 @@ func checkMemoryFor(s *state.State, c *records.Cache, more int) error {
 	return checkMemory(s, c.Memory*int64(c.NodeCount()+more))
 }
 
-// otherTypes are the types above and below one, by memory.
+// otherTypes returns the node types with more and with less memory.
 func otherTypes(s *state.State, memory int64) (up, down []string, err error) {
 	all, err := loadNodeTypes(s)
 	if err != nil {

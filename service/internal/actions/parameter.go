@@ -56,8 +56,7 @@ func renderParameterGroup(s *state.State, g *records.ParameterGroup) *api.CacheP
 	return &api.CacheParameterGroup{CacheParameterGroupName: g.Name, CacheParameterGroupFamily: g.Family, Description: g.Description, ARN: s.ARN("parametergroup", g.Name)}
 }
 
-// changeParameters records other values and has the keepers of the caches that use them look. reserves: f may
-// change the reserved memory.
+// changeParameters applies f to a parameter group. reserves is true if f may change the reserved memory.
 func changeParameters(s *state.State, name string, reserves bool, f func(g *records.ParameterGroup) error) (err error) {
 	name = strings.ToLower(name)
 	var measured map[records.Key]map[string]machine.Usage
@@ -92,7 +91,7 @@ func changeParameters(s *state.State, name string, reserves bool, f func(g *reco
 	return nil
 }
 
-// withParameters are the caches that have a parameter group.
+// withParameters returns the IDs of the caches that use a parameter group.
 func withParameters(s *state.State, name string) (ids []string) {
 	for _, c := range s.Caches() {
 		if c.Parameters == name {
@@ -177,7 +176,7 @@ func describeCacheParameterGroups(_ context.Context, s *state.State, in *api.Des
 	return out, nil
 }
 
-// Where a parameter's value comes from, in the API's words.
+// The values of a parameter's Source.
 const (
 	sourceUser    = "user"
 	sourceSystem  = "system"
@@ -256,7 +255,7 @@ func describeCacheEngineVersions(_ context.Context, _ *state.State, in *api.Desc
 	return out, nil
 }
 
-// parametersFor checks the group that a caller names for a version; "" is the default one.
+// parametersFor checks that a parameter group matches a version, and returns its name. "" selects the default group.
 func parametersFor(s *state.State, name string, v *parameters.Version) (string, error) {
 	if name == "" {
 		return parameters.DefaultPrefix + v.Family, nil

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Parameters stand for settings that there are, and their values are good ones.
+// Parameters, as the API describes them.
 
 package actions
 

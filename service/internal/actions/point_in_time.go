@@ -1,6 +1,6 @@
 //go:build linux
 
-// A new group with the data of another one as of an earlier moment. ElastiCache has no such action.
+// Point-in-time restore into a new group, an extension of ElastiCache's API.
 
 package actions
 
@@ -51,7 +51,7 @@ func restoreReplicationGroupToPointInTime(_ context.Context, s *state.State, in 
 	return &api.RestoreReplicationGroupToPointInTimeOutput{ReplicationGroup: g}, nil
 }
 
-// copyGroup creates a group like another one, whose data as of a moment lies in dir.
+// copyGroup creates a group with the spec of another one and the data that is staged in dir.
 func copyGroup(s *state.State, from *records.Cache, id, dir string, at time.Time) (_ *api.ReplicationGroup, err error) {
 	s = s.Begin()
 	defer s.End(&err)

@@ -1,6 +1,6 @@
 //go:build linux
 
-// The page of the manual that tells which actions there are is current, and every parameter of theirs is read, or stands there as one without effect.
+// The reference page of actions is current, and every parameter is either read or listed there as having no effect.
 
 package actions
 
@@ -22,7 +22,7 @@ import (
 
 var update = flag.Bool("update", false, "write docs/service-actions.md")
 
-// idle are the parameters that change nothing, as type.member, and why.
+// idle lists the parameters without effect as type.member, with the reason.
 var idle = []struct{ member, about string }{
 	{"ModifyReplicationGroupInput.NodeGroupId", "Deprecated in ElastiCache"},
 	{"ModifyReplicationGroupInput.ApplyImmediately", "Changes always apply immediately"},
@@ -30,7 +30,7 @@ var idle = []struct{ member, about string }{
 	{"CreateCacheClusterInput.Tags", "With `ReplicationGroupId`, the node inherits the tags of its group"},
 }
 
-// refusedWhole are parts that are refused without a look at what they hold.
+// refusedWhole lists the structures that are rejected regardless of their members.
 var refusedWhole = map[string]bool{"ModifyCacheClusterInput.ScaleConfig": true, "DestinationDetails.KinesisFirehoseDetails": true}
 
 func TestReferenceIsCurrent(t *testing.T) {
@@ -72,7 +72,7 @@ func reference(t *testing.T) string {
 	return b.String()
 }
 
-// TestEveryParameterIsRead: whoever asks for something gets it, or an error.
+// TestEveryParameterIsRead: no parameter is silently ignored.
 func TestEveryParameterIsRead(t *testing.T) {
 	read := membersRead(t)
 	for _, p := range idle {
@@ -89,7 +89,8 @@ func TestEveryParameterIsRead(t *testing.T) {
 		}
 		seen[of] = true
 		for _, m := range api.MembersOf(of) {
-			if refusedWhole[of.Name()+"."+m.Name] || paging != nil && (m.Name == paging.Marker || m.Name == paging.Limit) { // package api reads those
+			// Package api reads those.
+			if refusedWhole[of.Name()+"."+m.Name] || paging != nil && (m.Name == paging.Marker || m.Name == paging.Limit) {
 				continue
 			}
 			if input := strings.HasSuffix(of.Name(), "Input"); input && !read[of.Name()+"."+m.Name] || !input && !read["."+m.Name] {
@@ -106,7 +107,8 @@ func TestEveryParameterIsRead(t *testing.T) {
 	}
 }
 
-// membersRead are the members that the service's functions look at: of an input by its type, of its parts by their names alone.
+// membersRead returns the members that the handlers access: by type for inputs, and by name alone for nested
+// structures.
 func membersRead(t *testing.T) map[string]bool {
 	names, err := filepath.Glob("*.go")
 	if err != nil {

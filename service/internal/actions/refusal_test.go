@@ -1,6 +1,6 @@
 //go:build linux
 
-// What ElastiCache refuses is refused with its codes, before anything is made.
+// Invalid requests are rejected with ElastiCache's error codes, and create nothing.
 
 package actions
 
@@ -17,7 +17,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state/statetest"
 )
 
-func TestGroupsThatCannotBe(t *testing.T) {
+func TestInvalidGroups(t *testing.T) {
 	const value, combination = "InvalidParameterValue", "InvalidParameterCombination"
 	for name, test := range map[string]struct {
 		code string
@@ -47,7 +47,7 @@ func TestGroupsThatCannotBe(t *testing.T) {
 	}
 }
 
-// TestReplicasInClusterMode: there may be none, and the group counts as one with automatic failover all the same.
+// TestReplicasInClusterMode: automatic failover is enabled even without replicas.
 func TestReplicasInClusterMode(t *testing.T) {
 	c := &records.Cache{CacheSpec: records.CacheSpec{Cluster: true}}
 	if err := errors.Join(setFailover(c, nil), checkReplicas(c, 0)); err != nil || !c.AutomaticFailover {
@@ -59,8 +59,9 @@ func TestReplicasInClusterMode(t *testing.T) {
 	}
 }
 
-// TestWhatIsFixed: where a request names a cache that stays as it is, what it wants otherwise is refused by name, and what it says of it as it is is not.
-func TestWhatIsFixed(t *testing.T) {
+// TestInheritedSettingsCannotBeOverridden: a request that contradicts an inherited setting is rejected by name, and one that repeats it is
+// accepted.
+func TestInheritedSettingsCannotBeOverridden(t *testing.T) {
 	solo := func(id string, group bool) *records.Cache {
 		return &records.Cache{ID: id, Group: group, Shards: []*records.Shard{{ID: "0001", Primary: id, Nodes: []*records.Node{{ID: id}}}}, CacheSpec: records.CacheSpec{Engine: records.EngineRedis, Version: "7.1", NodeType: "cache.t4g.micro", Port: 6379}}
 	}

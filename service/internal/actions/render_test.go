@@ -9,8 +9,9 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state/statetest"
 )
 
-// TestClustersAsCallersKnowThem: a configuration endpoint is a memcached's; that of a group in cluster mode is told with the group, not with its nodes.
-func TestClustersAsCallersKnowThem(t *testing.T) {
+// TestRenderCluster: only Memcached clusters report a configuration endpoint. That of a group is reported
+// with the group.
+func TestRenderCluster(t *testing.T) {
 	c := statetest.Sharded(1)
 	c.Configuration = "127.10.0.1"
 	s := statetest.New(t, c)
@@ -18,7 +19,8 @@ func TestClustersAsCallersKnowThem(t *testing.T) {
 		t.Errorf("a node tells of %+v", got)
 	}
 	failed := &records.Cache{Shards: c.Shards, CacheStatus: records.CacheStatus{Status: records.StatusFailed}}
-	if cluster, group := renderCluster(s, failed, nil).CacheClusterStatus, renderGroup(s, failed).Status; cluster != "restore-failed" || group != "create-failed" { // as waiters know them
+	// The values that the SDK waiters expect.
+	if cluster, group := renderCluster(s, failed, nil).CacheClusterStatus, renderGroup(s, failed).Status; cluster != "restore-failed" || group != "create-failed" {
 		t.Errorf("a cluster that has failed is %s, and a group %s", cluster, group)
 	}
 	if got := renderGroup(s, c).ConfigurationEndpoint; got == nil || got.Address != c.Configuration {

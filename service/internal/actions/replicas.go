@@ -1,6 +1,6 @@
 //go:build linux
 
-// More and fewer replicas.
+// IncreaseReplicaCount and DecreaseReplicaCount.
 
 package actions
 
@@ -36,7 +36,7 @@ func decreaseReplicaCount(_ context.Context, s *state.State, in *api.DecreaseRep
 	return &api.DecreaseReplicaCountOutput{ReplicationGroup: c}, nil
 }
 
-// changeReplicas does both. A shard that has the number already stays as it is.
+// changeReplicas implements both actions. It skips shards that already have the requested count.
 func changeReplicas(s *state.State, id string, count *int, shards []api.ConfigureShard, remove []string, more bool) (_ *api.ReplicationGroup, err error) {
 	if count != nil && len(shards) > 0 || count == nil && len(shards) == 0 && len(remove) == 0 {
 		return nil, api.InvalidParameterCombinationException.New("Use either NewReplicaCount or ReplicaConfiguration")
@@ -82,14 +82,14 @@ func changeReplicas(s *state.State, id string, count *int, shards []api.Configur
 	return renderGroup(s, c), nil
 }
 
-// wantedReplicas are what a caller asks for in one shard.
+// wantedReplicas is the request for one shard.
 type wantedReplicas struct {
 	replicas int
-	zones    []string // of new ones
-	remove   []string // which are to go
+	zones    []string // of new replicas
+	remove   []string // the replicas to remove
 }
 
-// requestedReplicas says it for each shard.
+// requestedReplicas returns the request for each shard.
 func requestedReplicas(c *records.Cache, count *int, shards []api.ConfigureShard, remove []string) (list []wantedReplicas, err error) {
 	for i, id := range remove {
 		remove[i] = strings.ToLower(id)
@@ -121,7 +121,8 @@ func requestedReplicas(c *records.Cache, count *int, shards []api.ConfigureShard
 	return list, nil
 }
 
-// newZones are those of the replicas that come. Callers name a zone for each node of the shard, the primary too; some do so only for the new ones.
+// newZones returns the zones of the new replicas. Callers list either a zone for every node of the shard, or only the
+// new ones.
 func newZones(sh *records.Shard, replicas int, zones []string) []string {
 	if len(zones) != replicas+1 {
 		return zones
@@ -135,7 +136,8 @@ func newZones(sh *records.Shard, replicas int, zones []string) []string {
 	return left
 }
 
-// resizeShard gives a shard another number of replicas, new ones in the zones that are named; those in remove go first.
+// resizeShard sets the number of a shard's replicas. New ones are placed in zones, and those in remove are removed
+// first.
 func resizeShard(s *state.State, c *records.Cache, sh *records.Shard, replicas int, zones, remove []string) error {
 	if replicas < 0 || replicas > MaxReplicas {
 		return api.InvalidParameterValueException.New("A group can have a primary and up to %d replicas, not %d", MaxReplicas, replicas)

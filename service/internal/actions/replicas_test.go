@@ -1,6 +1,6 @@
 //go:build linux
 
-// More and fewer replicas, by shard.
+// Changing the number of replicas per shard.
 
 package actions
 
@@ -23,7 +23,7 @@ func TestReplicasByShard(t *testing.T) {
 		count  *int
 		shards []api.ConfigureShard
 		remove string
-		want   string // replicas that stay or come, or a code
+		want   string // the resulting replicas, or an error code
 	}{
 		"more in each":                    {before: []int{1, 1}, more: true, count: two, want: "[2 2]"},
 		"one has them already":            {before: []int{2, 1}, more: true, count: two, want: "[2 2]"},

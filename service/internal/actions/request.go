@@ -1,6 +1,6 @@
 //go:build linux
 
-// What requests have in common: names, parameters that may be left out, and what is refused.
+// Validation that many requests share: names, optional parameters and unsupported features.
 
 package actions
 
@@ -13,10 +13,10 @@ import (
 	"github.com/cachesrv/cachesrv/service/api"
 )
 
-// identifier is what ElastiCache takes for a name: it begins with a letter, and has no two hyphens in a row nor one at the end.
+// identifier matches ElastiCache's names: a letter first, and neither consecutive nor trailing hyphens.
 var identifier = regexp.MustCompile(`^[a-z](-?[a-z0-9])*$`)
 
-// nameOf checks a name and gives it in the form in which it is kept.
+// nameOf validates a name and returns it in lower case.
 func nameOf(kind, name string, limit int) (string, error) {
 	lower := strings.ToLower(name)
 	switch {
@@ -29,7 +29,7 @@ func nameOf(kind, name string, limit int) (string, error) {
 	return lower, nil
 }
 
-// value is what an optional member says, or what holds without it.
+// value returns an optional member, or the default if it is absent.
 func value[T any](given *T, otherwise T) T {
 	if given == nil {
 		return otherwise
@@ -37,12 +37,12 @@ func value[T any](given *T, otherwise T) T {
 	return *given
 }
 
-// unsupported is the honest answer to who asks for what is not there.
+// unsupported returns the error for a feature that is not implemented.
 func unsupported(what string) error {
 	return api.InvalidParameterCombinationException.New("cachesrv service does not support %s yet", what)
 }
 
-// rejectUnsupported refuses what a request asks for and the service does not have.
+// rejectUnsupported rejects the unsupported features that a request uses.
 func rejectUnsupported(requested map[string]bool) error {
 	if names := namesOf(requested); names != "" {
 		return unsupported(names)
@@ -50,7 +50,7 @@ func rejectUnsupported(requested map[string]bool) error {
 	return nil
 }
 
-// rejectOverrides refuses parameters that want something otherwise than it is and stays.
+// rejectOverrides rejects parameters that contradict inherited settings.
 func rejectOverrides(why string, otherwise map[string]bool) error {
 	if names := namesOf(otherwise); names != "" {
 		return api.InvalidParameterCombinationException.New("%s cannot be specified: %s", names, why)
@@ -63,10 +63,10 @@ func namesOf(names map[string]bool) string {
 	return strings.Join(slices.Sorted(maps.Keys(names)), ", ")
 }
 
-// differs tells whether something else is asked for than there is.
+// differs reports whether a value is requested and is not the current one.
 func differs(requested, is string) bool { return requested != "" && !strings.EqualFold(requested, is) }
 
-// requireImmediate refuses to put off what ElastiCache cannot put off either.
+// requireImmediate rejects a deferred change where ElastiCache does.
 func requireImmediate(is bool) error {
 	if !is {
 		return api.InvalidParameterValueException.New("ApplyImmediately must be true: this change cannot wait for the maintenance window")

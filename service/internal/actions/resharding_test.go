@@ -1,6 +1,6 @@
 //go:build linux
 
-// Which slots there are in a text, and how far they are on their way.
+// Slot ranges, layouts and the progress of resharding.
 
 package actions
 

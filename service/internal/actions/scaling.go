@@ -19,7 +19,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/metrics"
 )
 
-// AutoScaling are what the service can do of Application Auto Scaling's API.
+// AutoScaling returns the supported actions of Application Auto Scaling.
 func AutoScaling(s *state.State) api.Table {
 	return api.Table{
 		"RegisterScalableTarget":    handle(s, registerScalableTarget),
@@ -44,7 +44,7 @@ func scalingARN(s *state.State, kind, rest string) string {
 	return strings.Join([]string{"arn:aws", kind, s.Options.Region, state.Account, rest}, ":")
 }
 
-// parseResource checks what a request is about.
+// parseResource validates a resource ID and a dimension.
 func parseResource(_ *state.State, resource, name string) (*dimension, string, error) {
 	d := dimensionOf(name)
 	if d == nil {
@@ -57,7 +57,7 @@ func parseResource(_ *state.State, resource, name string) (*dimension, string, e
 	return d, resource, nil
 }
 
-// findTarget finds the row of a resource.
+// findTarget returns the scalable target of a resource.
 func findTarget(s *state.State, resource, dimension string) (*records.ScalableTarget, error) {
 	d, resource, err := parseResource(s, resource, dimension)
 	if err != nil {
@@ -104,7 +104,7 @@ func registerScalableTarget(_ context.Context, s *state.State, in *autoscaling.R
 	return &autoscaling.RegisterScalableTargetOutput{ScalableTargetARN: t.ScalableTargetARN}, s.Targets().Put(t.Id(), t)
 }
 
-// changeTarget records what f makes of a copy.
+// changeTarget applies f to a scalable target.
 func changeTarget(s *state.State, resource, dimension string, f func(t *records.ScalableTarget) error) (err error) {
 	s = s.Begin()
 	defer s.End(&err)
@@ -125,7 +125,7 @@ func deregisterScalableTarget(_ context.Context, s *state.State, in *autoscaling
 	return nil, s.Targets().Remove(t.Id())
 }
 
-// scalables gives those that a list asks for; what is "" does not matter.
+// scalables returns the targets that match a filter. An empty value matches all.
 func scalables(s *state.State, dimension string, resources ...string) (list []*records.ScalableTarget) {
 	for _, t := range s.Targets().All() {
 		named := slices.ContainsFunc(resources, func(r string) bool { return r == "" || strings.EqualFold(r, t.ResourceId) })
@@ -173,7 +173,7 @@ func putScalingPolicy(_ context.Context, s *state.State, in *autoscaling.PutScal
 	return &autoscaling.PutScalingPolicyOutput{PolicyARN: p.PolicyARN, Alarms: p.Alarms}, nil
 }
 
-// checkTracking refuses a policy that could not be followed.
+// checkTracking validates a target tracking policy.
 func checkTracking(t *records.ScalableTarget, c *autoscaling.TargetTrackingScalingPolicyConfiguration) error {
 	d := dimensionOf(t.ScalableDimension)
 	switch p, custom := c.PredefinedMetricSpecification, c.CustomizedMetricSpecification; {
@@ -271,7 +271,8 @@ func describeScheduledActions(_ context.Context, s *state.State, in *autoscaling
 	return out, nil
 }
 
-// describeScalingActivities gives the latest first. What has ended was recorded twice.
+// describeScalingActivities lists the newest activity first. A finished activity has two entries, of which the later
+// one counts.
 func describeScalingActivities(_ context.Context, s *state.State, in *autoscaling.DescribeScalingActivitiesInput) (*autoscaling.DescribeScalingActivitiesOutput, error) {
 	list := s.Activities.Those(func(a *records.Activity) bool {
 		return (in.ResourceId == "" || strings.EqualFold(in.ResourceId, a.ResourceId)) && (in.ScalableDimension == "" || in.ScalableDimension == a.ScalableDimension)

@@ -1,6 +1,6 @@
 //go:build linux
 
-// ModifyReplicationGroupShardConfiguration: more and fewer shards.
+// ModifyReplicationGroupShardConfiguration: adding and removing shards.
 
 package actions
 
@@ -51,7 +51,8 @@ func modifyReplicationGroupShardConfiguration(_ context.Context, s *state.State,
 	return &api.ModifyReplicationGroupShardConfigurationOutput{ReplicationGroup: renderGroup(s, c)}, nil
 }
 
-// appendShards adds shards as large as the first one, in the zones that the caller names for each. They get their slots when they have joined.
+// appendShards adds shards with as many nodes as the first one, in the requested zones. They get their slots after
+// joining.
 func appendShards(s *state.State, c *records.Cache, count int, places []api.ReshardingConfiguration) error {
 	if len(places) > count {
 		return api.InvalidParameterCombinationException.New("ReshardingConfiguration lists %d node groups, but %d are being added", len(places), count)
@@ -90,7 +91,7 @@ func appendShards(s *state.State, c *records.Cache, count int, places []api.Resh
 	return nil
 }
 
-// retireShards has those end that the caller names, or all but those.
+// retireShards marks the shards that the request removes, or does not retain, as leaving.
 func retireShards(c *records.Cache, in *api.ModifyReplicationGroupShardConfigurationInput) error {
 	if (len(in.NodeGroupsToRemove) == 0) == (len(in.NodeGroupsToRetain) == 0) {
 		return api.InvalidParameterCombinationException.New("Removing node groups requires either NodeGroupsToRemove or NodeGroupsToRetain")
@@ -116,7 +117,7 @@ func retireShards(c *records.Cache, in *api.ModifyReplicationGroupShardConfigura
 	return nil
 }
 
-// eachSlotOnce refuses node groups that leave out a slot, or have one twice.
+// eachSlotOnce checks that the node groups cover every slot exactly once.
 func eachSlotOnce(groups []string) error {
 	var taken [core.SlotCount]bool
 	count := 0
@@ -140,7 +141,7 @@ func eachSlotOnce(groups []string) error {
 	return nil
 }
 
-// renderResharding is the progress as callers see it; nil: no slots are to move.
+// renderResharding returns the progress of slot migration, or nil if there is none.
 func renderResharding(c *records.Cache) *api.ReshardingStatus {
 	if !c.Unbalanced || c.Misplaced == 0 {
 		return nil

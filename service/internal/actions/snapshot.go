@@ -1,6 +1,6 @@
 //go:build linux
 
-// Snapshots, as callers make and see them.
+// The snapshot actions.
 
 package actions
 
@@ -71,7 +71,7 @@ func createSnapshot(_ context.Context, s *state.State, in *api.CreateSnapshotInp
 	return &api.CreateSnapshotOutput{Snapshot: renderSnapshot(s, r)}, nil
 }
 
-// sameKey refuses a key for a snapshot that is not its cache's.
+// sameKey rejects a snapshot key that differs from the cache's.
 func sameKey(s *state.State, c *records.Cache, key string) error {
 	if key == "" || c.AtRest && s.KeyFile(&records.Cache{CacheSpec: records.CacheSpec{Key: key}}) == s.KeyFile(c) {
 		return nil
@@ -79,7 +79,7 @@ func sameKey(s *state.State, c *records.Cache, key string) error {
 	return unsupported("a snapshot with a different encryption key than its cache")
 }
 
-// checkNewSnapshot refuses a snapshot that cannot be.
+// checkNewSnapshot rejects a duplicate name, and a cache that does not support snapshots.
 func checkNewSnapshot(s *state.State, r *records.Snapshot) error {
 	if s.Snapshots().Rows[r.Name] != nil {
 		return api.SnapshotAlreadyExistsFault.New("Snapshot %s already exists.", r.Name)
@@ -90,7 +90,7 @@ func checkNewSnapshot(s *state.State, r *records.Snapshot) error {
 	return nil
 }
 
-// renderSnapshot is a snapshot as callers see it.
+// renderSnapshot returns the API representation of a snapshot.
 func renderSnapshot(s *state.State, r *records.Snapshot) *api.Snapshot {
 	c := r.Of
 	out := &api.Snapshot{
@@ -112,7 +112,7 @@ func renderSnapshot(s *state.State, r *records.Snapshot) *api.Snapshot {
 	return out
 }
 
-// renderShardConfiguration says how a shard could be made anew.
+// renderShardConfiguration returns the parameters that would recreate a shard.
 func renderShardConfiguration(sh *records.Shard) *api.NodeGroupConfiguration {
 	g := &api.NodeGroupConfiguration{NodeGroupId: sh.ID, Slots: sh.Slots, ReplicaCount: new(len(sh.Nodes) - 1)}
 	for _, n := range sh.Nodes {
@@ -150,7 +150,7 @@ func describeSnapshots(_ context.Context, s *state.State, in *api.DescribeSnapsh
 	return out, nil
 }
 
-// findSnapshot gives one that is complete.
+// findSnapshot returns a snapshot that is available.
 func findSnapshot(s *state.State, name string) (*records.Snapshot, error) {
 	r := s.Snapshots().Rows[strings.ToLower(name)]
 	if r == nil {
@@ -224,7 +224,7 @@ func deleteSnapshot(_ context.Context, s *state.State, in *api.DeleteSnapshotInp
 	return &api.DeleteSnapshotOutput{Snapshot: out}, backups.PurgeSnapshot(s, r)
 }
 
-// exportSnapshot begins to copy a snapshot to a bucket. Nothing that is there is overwritten.
+// exportSnapshot starts copying a snapshot to a bucket. It never overwrites an object.
 func exportSnapshot(ctx context.Context, s *state.State, source string, to records.Export) (_ *api.CopySnapshotOutput, err error) {
 	r, err := findSnapshot(s, source)
 	if err != nil {
@@ -251,7 +251,7 @@ func exportSnapshot(ctx context.Context, s *state.State, source string, to recor
 	}
 	s = s.Begin()
 	defer s.End(&err)
-	if r, err = findSnapshot(s, source); err != nil { // it may have gone meanwhile
+	if r, err = findSnapshot(s, source); err != nil { // it may have been deleted meanwhile
 		return nil, err
 	}
 	r, err = s.Snapshots().Change(r.Name, func(r *records.Snapshot) error {

@@ -1,6 +1,6 @@
 //go:build linux
 
-// What a killed service has left half done.
+// Final snapshots.
 
 package actions
 
@@ -11,10 +11,11 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state/statetest"
 )
 
-// TestLastSnapshot: a deletion that is refused leaves no snapshot behind that nobody makes.
-func TestLastSnapshot(t *testing.T) {
+// TestFinalSnapshot: a rejected deletion leaves no snapshot record behind.
+func TestFinalSnapshot(t *testing.T) {
 	s := statetest.New(t, statetest.Sharded(1))
-	for _, in := range []*api.DeleteReplicationGroupInput{{RetainPrimaryCluster: new(true)}, {}} { // the other way round it would be there still
+	// The rejected request must come first.
+	for _, in := range []*api.DeleteReplicationGroupInput{{RetainPrimaryCluster: new(true)}, {}} {
 		in.ReplicationGroupId, in.FinalSnapshotIdentifier = "shop", "last"
 		_, err := deleteReplicationGroup(t.Context(), s, in)
 		if refused := in.RetainPrimaryCluster != nil; refused != (err != nil) || refused == (s.Snapshots().Rows["last"] != nil) {

@@ -1,6 +1,6 @@
 //go:build linux
 
-// The warm standby of a memcached: a second node for each one, which has its items and takes over its endpoint. ElastiCache has none.
+// Warm standbys, an extension for Memcached: each node has a replica that takes over its endpoint.
 
 package actions
 
@@ -14,7 +14,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// setStandby gives each node of a cluster a second one, or takes them away.
+// setStandby adds a standby to each node of a cluster, or removes them.
 func setStandby(s *state.State, c *records.Cache, wanted bool) error {
 	if wanted == c.Standby {
 		return nil
@@ -32,7 +32,7 @@ func setStandby(s *state.State, c *records.Cache, wanted bool) error {
 	return addStandbys(s, c, c.Shards)
 }
 
-// addStandbys gives nodes a second one each, in another zone.
+// addStandbys adds a standby in another zone to each of the shards.
 func addStandbys(s *state.State, c *records.Cache, shards []*records.Shard) error {
 	if err := checkMemoryFor(s, c, len(shards)); err != nil {
 		return err

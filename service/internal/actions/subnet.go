@@ -1,6 +1,6 @@
 //go:build linux
 
-// Subnet groups: names of networks, see network.go.
+// Subnet groups, whose subnets are named networks; see network.go.
 
 package actions
 
@@ -23,7 +23,8 @@ func subnetGroupNotFound(name string) error {
 
 const defaultSubnetGroup = "default"
 
-// findSubnetGroup gives a group by name. Unless a caller has created one called default, that one is built in and restricts no cache.
+// findSubnetGroup returns a subnet group, or nil. Unless one named default has been created, that name is built in and
+// restricts nothing.
 func findSubnetGroup(s *state.State, name string) *records.SubnetGroup {
 	if g := s.SubnetGroups().Rows[name]; g != nil || name != defaultSubnetGroup {
 		return g

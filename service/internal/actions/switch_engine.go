@@ -1,6 +1,6 @@
 //go:build linux
 
-// SwitchEngine: a new cache with the strings of one that has the other engine. ElastiCache has no such action.
+// SwitchEngine, an extension that copies the strings of a cache into a new cache with the other engine.
 
 package actions
 
@@ -48,7 +48,7 @@ func switchEngine(ctx context.Context, s *state.State, in *api.SwitchEngineInput
 	return &api.SwitchEngineOutput{ReplicationGroup: out.ReplicationGroup}, nil
 }
 
-// switchSource gives the cache that is meant, if it can be copied to that engine.
+// switchSource returns the source cache if it can be copied to the requested engine.
 func switchSource(s *state.State, in *api.SwitchEngineInput) (*records.Cache, error) {
 	if (in.CacheClusterId == "") == (in.ReplicationGroupId == "") {
 		return nil, api.InvalidParameterCombinationException.New("Specify a cache cluster or a replication group")
@@ -83,7 +83,7 @@ func switchSource(s *state.State, in *api.SwitchEngineInput) (*records.Cache, er
 	return c, nil
 }
 
-// dryRunSwitch answers who only wants to know what would stay behind.
+// dryRunSwitch reports which keys would be copied and which would not.
 func dryRunSwitch(ctx context.Context, s *state.State, from, to *records.Cache) (*api.SwitchEngineOutput, error) {
 	found, err := backups.StringSource(s, from, to).Survey(ctx)
 	if err != nil {
@@ -96,7 +96,7 @@ func dryRunSwitch(ctx context.Context, s *state.State, from, to *records.Cache) 
 	return out, nil
 }
 
-// copyTarget is the cache that is still getting the strings of c, nil if none is.
+// copyTarget returns the cache into which c is being copied, or nil.
 func copyTarget(s *state.State, c *records.Cache) *records.Cache {
 	for _, to := range s.Caches() {
 		if to.FromCache != nil && to.FromCache.Group == c.Group && to.FromCache.ID == c.ID && to.Status == records.StatusCreating {

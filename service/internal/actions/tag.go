@@ -1,6 +1,6 @@
 //go:build linux
 
-// Tags of everything that has a name.
+// Tags of ElastiCache resources.
 
 package actions
 
@@ -16,14 +16,14 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// The limits of tags, as ElastiCache has them.
+// ElastiCache's limits for tags.
 const (
 	maxTags     = 50
 	maxTagKey   = 128
 	maxTagValue = 256
 )
 
-// tagsOf checks tags and gives them in the form in which they are kept.
+// tagsOf validates tags and returns them as a map.
 func tagsOf(list []api.Tag) (map[string]string, error) {
 	tags := map[string]string{}
 	for _, t := range list {
@@ -57,7 +57,7 @@ func renderTags(tags map[string]string) []api.Tag {
 	return list
 }
 
-// findTags finds what an ARN names, and gives its tags, and a way to record others.
+// findTags returns the tags of the resource with an ARN, and a function that replaces them.
 func findTags(s *state.State, arn string) (tags map[string]string, put func(map[string]string) error, err error) {
 	parts := strings.Split(arn, ":")
 	if len(parts) != 7 || parts[0] != "arn" || parts[2] != "elasticache" {
@@ -80,7 +80,7 @@ func findTags(s *state.State, arn string) (tags map[string]string, put func(map[
 		}
 		return nil, nil, state.GroupNotFound(id)
 	case "cluster":
-		if c, _ := clusterNamed(s, id); c != nil { // a node has those of its group
+		if c, _ := clusterNamed(s, id); c != nil { // a node has the tags of its group
 			return cacheTags(c)
 		}
 		return nil, nil, clusterNotFound(id)
@@ -121,7 +121,7 @@ func findTags(s *state.State, arn string) (tags map[string]string, put func(map[
 	return nil, nil, api.InvalidARNFault.New("%q is a %s, which does not support tags", arn, kind)
 }
 
-// retag records other tags for a record that has them.
+// retag replaces the tags of a record.
 func retag[R any, P interface {
 	*R
 	SetTags(map[string]string)
@@ -133,7 +133,7 @@ func retag[R any, P interface {
 	return err
 }
 
-// changeTags records what f makes of a copy of the tags.
+// changeTags applies f to the tags of a resource.
 func changeTags(s *state.State, arn string, f func(tags map[string]string) error) (_ []api.Tag, err error) {
 	s = s.Begin()
 	defer s.End(&err)

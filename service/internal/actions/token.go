@@ -1,6 +1,6 @@
 //go:build linux
 
-// The AUTH token: the password of clients that name no user.
+// The AUTH token, which is the password of the default user.
 
 package actions
 
@@ -14,10 +14,10 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
 
-// TokenSet is the strategy by which a new AUTH token is the only one at once.
+// TokenSet is the strategy that invalidates the previous AUTH token immediately.
 const TokenSet = "SET"
 
-// SetToken changes the password that clients need who name no user. Until the next change ROTATE lets them in as before too: with the old one, or without any.
+// SetToken changes the AUTH token. With ROTATE, the previous token, or no token, stays valid until the next change.
 func SetToken(c *records.Cache, token, strategy string) error {
 	if token == "" && strategy == "" {
 		return nil
@@ -33,7 +33,7 @@ func SetToken(c *records.Cache, token, strategy string) error {
 		c.Tokens = nil
 		return nil
 	}
-	if token == "" { // Terraform asks for it with a group that it has just imported, and takes these words for success
+	if token == "" { // Terraform sends this for an imported group, and treats this message as success
 		return api.InvalidParameterCombinationException.New("No modifications were requested: %s requires an AuthToken", strategy)
 	}
 	if err := checkToken(c, token); err != nil {
@@ -49,7 +49,7 @@ func SetToken(c *records.Cache, token, strategy string) error {
 	return nil
 }
 
-// checkToken refuses a password that the cache cannot have.
+// checkToken validates an AUTH token for a cache.
 func checkToken(c *records.Cache, token string) error {
 	if !c.TLS {
 		return api.InvalidParameterValueException.New("The AUTH token is only supported when encryption-in-transit is enabled")
@@ -73,13 +73,13 @@ func hash(password string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// validPassword holds passwords and tokens to ElastiCache's rules.
+// validPassword checks a password or token against ElastiCache's rules.
 func validPassword(p string) bool {
 	return len(p) >= 16 && len(p) <= 128 && !strings.ContainsFunc(p, func(r rune) bool { return r <= ' ' || r > '~' })
 }
 
-// setSASLToken is setToken for memcached. The server reads at its start whether it needs a login, and has one password
-// for a user, so a token can only be given at creation and replaced later.
+// setSASLToken sets the AUTH token of a Memcached cluster. The server enables SASL only at startup and has one password
+// per user, so a token can only be set at creation and replaced later.
 func setSASLToken(c *records.Cache, token, strategy string) error {
 	switch created := !c.Created.IsZero(); {
 	case created && c.SASLPassword == "":

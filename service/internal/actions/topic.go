@@ -1,6 +1,6 @@
 //go:build linux
 
-// SNS's actions about topics and those who subscribe to them.
+// The SNS actions for topics and subscriptions.
 
 package actions
 
@@ -21,7 +21,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/subscriber"
 )
 
-// SNS are what the service can do of SNS's API.
+// SNS returns the supported actions of SNS.
 func SNS(s *state.State) api.Table {
 	return api.Table{
 		"CreateTopic":               handle(s, createTopic),
@@ -50,7 +50,8 @@ func invalidTopicParameter(format string, values ...any) error {
 
 func topicNotFound() error { return sns.NotFoundException.New("Topic does not exist") }
 
-// featuresOff are the attributes of features that topics do not have, with the value that turns each off. Terraform sends them.
+// featuresOff are the attributes of features that topics do not have, with the value that turns each off. Terraform
+// sends them.
 var featuresOff = map[string]string{
 	"FifoTopic": "false", "ContentBasedDeduplication": "false", "TracingConfig": "PassThrough", "KmsMasterKeyId": "", "DeliveryPolicy": "", "ArchivePolicy": "",
 }
@@ -59,8 +60,9 @@ var feedbackAttribute = regexp.MustCompile(`^(Application|Firehose|HTTP|Lambda|S
 
 const maxPolicy = 30 << 10
 
-// setTopicAttribute changes what can be changed of a topic. A Policy is stored and not evaluated: the service has one account,
-// and whoever may call its API may do everything. A sample rate has no effect without a role, as in SNS, and there are no roles.
+// setTopicAttribute sets an attribute of a topic. A Policy is stored but not evaluated: the service has one account,
+// and every authenticated caller has full access. A sample rate has no effect without a role, as in SNS, and there are
+// no roles.
 func setTopicAttribute(t *records.Topic, name, value string) error {
 	off, isFeature := featuresOff[name]
 	rate, notNumber := strconv.Atoi(value)
@@ -106,7 +108,7 @@ func createTopic(_ context.Context, s *state.State, in *sns.CreateTopicInput) (_
 	defer s.End(&err)
 	out := &sns.CreateTopicOutput{TopicArn: s.TopicARN(t.Name)}
 	if s.Topics().Rows[t.Name] != nil {
-		return out, nil // as the original: making it again is no error
+		return out, nil // idempotent, as in SNS
 	}
 	return out, s.Topics().Put(t.Name, t)
 }
@@ -142,7 +144,7 @@ func getTopicAttributes(_ context.Context, s *state.State, in *sns.GetTopicAttri
 	return &sns.GetTopicAttributesOutput{Attributes: attributes}, nil
 }
 
-// changeTopic is change with SNS's error for a topic that is not there.
+// changeTopic applies f to a topic, or returns SNS's error if there is none.
 func changeTopic(s *state.State, arn string, f func(t *records.Topic) error) (err error) {
 	s = s.Begin()
 	defer s.End(&err)
@@ -158,7 +160,8 @@ func setTopicAttributes(_ context.Context, s *state.State, in *sns.SetTopicAttri
 	return nil, changeTopic(s, in.TopicArn, func(t *records.Topic) error { return setTopicAttribute(t, in.AttributeName, in.AttributeValue) })
 }
 
-// subscribe takes only those whom the operator has allowed. That is the consent that SNS asks the subscriber for, so there is no confirmation.
+// subscribe accepts only endpoints that the operator has allowed. That replaces the confirmation by the subscriber in
+// SNS.
 func subscribe(_ context.Context, s *state.State, in *sns.SubscribeInput) (*sns.SubscribeOutput, error) {
 	allowed, err := s.AllowedSubscribers()
 	if err != nil {
@@ -175,7 +178,7 @@ func subscribe(_ context.Context, s *state.State, in *sns.SubscribeInput) (*sns.
 	}
 	err = changeTopic(s, in.TopicArn, func(t *records.Topic) error {
 		if at := slices.IndexFunc(t.Subscriptions, func(old records.Subscription) bool { return old.Endpoint == one.Endpoint }); at >= 0 {
-			one = t.Subscriptions[at] // subscribing again is no error
+			one = t.Subscriptions[at] // idempotent
 		} else {
 			t.Subscriptions = append(t.Subscriptions, one)
 		}
@@ -193,12 +196,12 @@ func setSubscriptionAttribute(one *records.Subscription, name, value string) err
 		return nil
 	}
 	if value == "" && slices.Contains([]string{"DeliveryPolicy", "FilterPolicy", "RedrivePolicy", "ReplayPolicy", "SubscriptionRoleArn"}, name) {
-		return nil // it turns off what is not there
+		return nil // disables a feature that does not exist
 	}
 	return invalidTopicParameter("AttributeName: subscriptions support only RawMessageDelivery (true or false), not %s", name)
 }
 
-// changeSubscription has f change or remove the one that an ARN names.
+// changeSubscription calls f to modify or remove the subscription with an ARN.
 func changeSubscription(s *state.State, arn string, f func(t *records.Topic, at int) error) error {
 	end := strings.LastIndexByte(arn, ':')
 	return changeTopic(s, arn[:max(end, 0)], func(t *records.Topic) error {
@@ -223,7 +226,7 @@ func setSubscriptionAttributes(_ context.Context, s *state.State, in *sns.SetSub
 	})
 }
 
-// renderSubscriptions are all of some topics.
+// renderSubscriptions returns the subscriptions of some topics.
 func renderSubscriptions(s *state.State, of ...*records.Topic) (list []sns.Subscription) {
 	for _, t := range of {
 		for _, one := range t.Subscriptions {
@@ -287,7 +290,8 @@ func publishMessage(_ context.Context, s *state.State, in *sns.PublishInput) (*s
 	}
 	attributes := map[string]subscriber.Attribute{}
 	for name, a := range in.MessageAttributes {
-		attributes[name] = subscriber.Attribute{Type: a.DataType, Value: a.StringValue + a.BinaryValue} // there is one of them
+		// Only one of them is set.
+		attributes[name] = subscriber.Attribute{Type: a.DataType, Value: a.StringValue + a.BinaryValue}
 	}
 	if !s.HasTopic(arn) {
 		return nil, topicNotFound()

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Users: whom caches let in, with which password, and what they may do.
+// Users, with their passwords and access strings.
 
 package actions
 
@@ -29,7 +29,7 @@ const (
 
 func userNotFound(id string) error { return api.UserNotFoundFault.New("User %s not found.", id) }
 
-// hashed gives passwords as they are kept.
+// hashed validates passwords and returns their hashes.
 func hashed(passwords []string) (list []string, err error) {
 	if len(passwords) > maxPasswords {
 		return nil, api.InvalidParameterValueException.New("A user can have at most %d passwords", maxPasswords)
@@ -43,7 +43,7 @@ func hashed(passwords []string) (list []string, err error) {
 	return list, nil
 }
 
-// secretOf reads the two ways to give passwords. given: one of them was used.
+// secretOf parses the two alternative ways to specify passwords. given is false if the request uses neither.
 func secretOf(passwords []string, none *bool, mode *api.AuthenticationMode) (list []string, given bool, err error) {
 	if mode != nil {
 		if len(passwords) > 0 || value(none, false) { // Terraform sends false with it
@@ -71,7 +71,7 @@ func noPasswords() error {
 	return api.InvalidParameterValueException.New("No password was provided. If you want to create/update the user without password, please use the NoPasswordRequired flag.")
 }
 
-// checkUserEngine refuses users of an engine that has none.
+// checkUserEngine rejects an engine without ACLs.
 func checkUserEngine(engine string) error {
 	if engine != records.EngineRedis && engine != records.EngineValkey {
 		return api.InvalidParameterValueException.New("The engine of a user must be redis or valkey, not %q", engine)
@@ -79,7 +79,7 @@ func checkUserEngine(engine string) error {
 	return nil
 }
 
-// check has the server's own rules judge an access string.
+// check validates and normalizes an access string with the server's ACL parser.
 func check(u *records.User) error {
 	if err := checkUserEngine(u.Engine); err != nil {
 		return err
@@ -92,7 +92,7 @@ func check(u *records.User) error {
 			return api.InvalidParameterValueException.New("An access string must not contain password rules: %s", word[:1]+"…")
 		}
 	}
-	u.Access = strings.Join(strings.Fields(u.Access), " ") // it becomes part of a line
+	u.Access = strings.Join(strings.Fields(u.Access), " ") // it becomes part of one line of the ACL file
 	if u.Name == machine.ServiceUser {
 		return api.InvalidParameterValueException.New("The user name %s is reserved for the service", machine.ServiceUser)
 	}
@@ -186,7 +186,7 @@ func deleteUser(_ context.Context, s *state.State, in *api.DeleteUserInput) (_ *
 		return nil, userNotFound(id)
 	}
 	groups := slices.DeleteFunc(s.UserGroups().All(), func(g *records.UserGroup) bool { return !slices.Contains(g.Users, id) })
-	for _, g := range groups { // before any of them is changed
+	for _, g := range groups { // validate all groups first
 		if u.Name == rbac.DefaultUser && g.Engine != records.EngineValkey {
 			return nil, api.DefaultUserAssociatedToUserGroupFault.New("User %s is the default user of user group %s.", id, g.ID)
 		}
@@ -204,7 +204,7 @@ func deleteUser(_ context.Context, s *state.State, in *api.DeleteUserInput) (_ *
 	return out, s.Users().Remove(id)
 }
 
-// userProperties are those by which callers can filter users.
+// userProperties are the properties by which DescribeUsers can filter.
 var userProperties = map[string]func(u *api.User) []string{
 	"user-id":       func(u *api.User) []string { return []string{u.UserId} },
 	"user-name":     func(u *api.User) []string { return []string{u.UserName} },
@@ -213,7 +213,7 @@ var userProperties = map[string]func(u *api.User) []string{
 	"user-group-id": func(u *api.User) []string { return u.UserGroupIds },
 }
 
-// propertyOf reads a filter's name, which some write as UserId and others as user-id.
+// propertyOf normalizes a filter name, which may be spelled UserId or user-id.
 func propertyOf(name string) string {
 	for property := range userProperties {
 		if strings.EqualFold(strings.ReplaceAll(property, "-", ""), strings.ReplaceAll(name, "-", "")) {
@@ -223,7 +223,7 @@ func propertyOf(name string) string {
 	return name
 }
 
-// passes tells whether a user has one of the values of each filter.
+// passes reports whether a user matches every filter.
 func passes(u *api.User, filters []api.Filter) bool {
 	for _, f := range filters {
 		if !slices.ContainsFunc(userProperties[propertyOf(f.Name)](u), func(has string) bool { return slices.Contains(f.Values, has) }) {

@@ -1,6 +1,6 @@
 //go:build linux
 
-// What users may do, and what is kept from all of them.
+// Access strings, restricted commands and AUTH tokens.
 
 package actions
 
@@ -14,7 +14,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state/statetest"
 )
 
-func TestKeptFromUsers(t *testing.T) {
+func TestRestrictedCommandsInSelectors(t *testing.T) {
 	u := &records.User{Name: "ann", Engine: records.EngineRedis, Access: "on  ~user(1) +get (~a* +@all) (+config|get)"}
 	if err := check(u); err != nil {
 		t.Fatal(err)
@@ -37,7 +37,7 @@ func TestUsersAreOneLine(t *testing.T) {
 	}
 }
 
-// TestTokenOrUsers: a token that would let nobody in is refused, and none is told of.
+// TestTokenOrUsers: a token is rejected together with user groups, and is not reported as enabled.
 func TestTokenOrUsers(t *testing.T) {
 	c := statetest.Sharded(1)
 	c.TLS, c.Tokens = true, []string{"hash"}
@@ -68,8 +68,8 @@ func TestTokenOrUsers(t *testing.T) {
 	}
 }
 
-// TestUsersGoOver: users and their group follow a cache from redis to valkey.
-func TestUsersGoOver(t *testing.T) {
+// TestChangeUserEngine: users and their group follow a cache from redis to valkey.
+func TestChangeUserEngine(t *testing.T) {
 	s := statetest.New(t)
 	if _, err := createUser(t.Context(), s, &api.CreateUserInput{UserId: "ann", UserName: "default", Engine: records.EngineRedis, AccessString: "on ~* +@all", NoPasswordRequired: new(true)}); err != nil {
 		t.Fatal(err)

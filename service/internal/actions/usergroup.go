@@ -1,6 +1,6 @@
 //go:build linux
 
-// User groups: the access control lists of caches are made of them.
+// User groups, from which the ACLs of caches are rendered.
 
 package actions
 
@@ -116,7 +116,7 @@ func renderUserGroup(s *state.State, g *records.UserGroup) *api.UserGroup {
 	return out
 }
 
-// checkMembers refuses a group of redis without a default user, and one with two users of a name.
+// checkMembers rejects a Redis user group without a default user, and duplicate user names.
 func checkMembers(s *state.State, g *records.UserGroup) error {
 	names := map[string]bool{}
 	for i, id := range g.Users {

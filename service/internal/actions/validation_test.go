@@ -1,6 +1,6 @@
 //go:build linux
 
-// Records outlive their process, and a change that fails changes nothing.
+// Validation of windows and tags.
 
 package actions
 

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Availability zones: which there are, and those of the nodes of memcached clusters.
+// Validating availability zones, and choosing those of Memcached nodes.
 
 package actions
 
@@ -16,15 +16,15 @@ import (
 const (
 	singleZone    = "single-az"
 	crossZones    = "cross-az"
-	multipleZones = "Multiple" // told as the zone of a cluster that is in several
+	multipleZones = "Multiple" // the zone of a cluster that spans several
 )
 
-// checkZones refuses zones in which no node can be.
+// checkZones rejects zones that have no host.
 func checkZones(s *state.State, zones ...string) error {
 	known := s.Zones()
 	for _, z := range zones {
 		letter, here := strings.CutPrefix(z, s.Options.Region)
-		here = here && len(letter) == 1 || s.Fleet != nil && z == s.OwnZone() // one host is in all zones
+		here = here && len(letter) == 1 || s.Fleet != nil && z == s.OwnZone() // a single host counts as being in every zone
 		if z != "" && !slices.Contains(known, z) && (s.MultiHost() || !here) {
 			return api.InvalidParameterValueException.New("%s is not a valid availability zone. Valid zones: %s.", z, strings.Join(slices.Compact(slices.Clone(known)), ", "))
 		}
@@ -32,14 +32,14 @@ func checkZones(s *state.State, zones ...string) error {
 	return nil
 }
 
-// zoneRequest is what callers say about the zones of a cluster's new nodes.
+// zoneRequest has the requested zones of a cluster's new nodes.
 type zoneRequest struct {
 	mode string   // single-az or cross-az
-	all  string   // the zone of all of them
-	each []string // the zone of each one
+	all  string   // one zone for all nodes
+	each []string // one zone per node
 }
 
-// zonesFor gives the zone of each of so many new nodes; "": that of the host that suits best.
+// zonesFor returns a zone for each of count new nodes. "" leaves the choice to placement.
 func zonesFor(s *state.State, c *records.Cache, count int, w zoneRequest) ([]string, error) {
 	if w.all == multipleZones {
 		w.all = ""

@@ -14,7 +14,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state/statetest"
 )
 
-// placed adds nodes to a memcached, and writes for each one its host and zone, as in 1a.
+// placed adds nodes to a Memcached cluster, and returns the host and zone of each, such as 1a.
 func placed(s *state.State, c *records.Cache, count int, w zoneRequest) (string, error) {
 	zones, err := zonesFor(s, c, count, w)
 	if err != nil {
@@ -45,7 +45,7 @@ func TestZonesOfMemcached(t *testing.T) {
 	}{
 		{one, 2, zoneRequest{}, "a a"},
 		{one, 3, zoneRequest{mode: crossZones}, "a b c"},
-		{two, 2, zoneRequest{}, "1a 2b"}, // a host each comes before one zone
+		{two, 2, zoneRequest{}, "1a 2b"}, // separate hosts take precedence over a common zone
 		{two, 2, zoneRequest{mode: singleZone}, "1a 1a"},
 		{four, 2, zoneRequest{}, "1a 2a"},
 		{four, 2, zoneRequest{mode: singleZone}, "1a 2a"},

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Snapshots outside of the service: in buckets of an S3-compatible store, or in directories of this machine.
+// Exporting and importing snapshots: buckets of an S3-compatible store, or local directories.
 
 package backups
 
@@ -24,10 +24,10 @@ import (
 
 const (
 	StatusExporting = "exporting"
-	BucketTimeout   = 20 * time.Second // for the first answer
+	BucketTimeout   = 20 * time.Second // for the first response
 )
 
-// OpenBucket opens what a caller names: a directory by its whole path, or a bucket.
+// OpenBucket opens a bucket, or a directory if name is an absolute path.
 func OpenBucket(s *state.State, name string) (backup.Store, error) {
 	if filepath.IsAbs(name) {
 		info, err := os.Stat(name)
@@ -46,7 +46,7 @@ func OpenBucket(s *state.State, name string) (backup.Store, error) {
 	return store, nil
 }
 
-// StartExport copies a snapshot in the background. A service that ends meanwhile does it again at its next start.
+// StartExport exports a snapshot in the background. If the service stops meanwhile, Resume starts it again.
 func StartExport(s *state.State, r *records.Snapshot) {
 	s.Start("export of "+r.Name, func() {
 		err := engine.Catch("export of "+r.Name, s.Log, func() error { return upload(s, r) })
@@ -69,7 +69,7 @@ func StartExport(s *state.State, r *records.Snapshot) {
 	})
 }
 
-// mirrorTimeout is how long an export waits for files that another host has: see mirror.
+// mirrorTimeout is how long an export waits for the snapshot's files to be mirrored from another host.
 const mirrorTimeout = 10 * time.Minute
 
 // upload copies the files of all shards, or none.
@@ -106,7 +106,8 @@ func uploadFile(s *state.State, store backup.Store, name, path string) error {
 	return store.Put(s.Ctx, name, f, info.Size())
 }
 
-// SetSourceFiles has a new cache begin with a snapshot of a bucket, as SnapshotArns names it: arn:aws:s3:::bucket/name.rdb, or a file of this machine by its whole path.
+// SetSourceFiles makes RDB files the initial data of a new cache. Each is named by arn:aws:s3:::bucket/name.rdb or an
+// absolute path.
 func SetSourceFiles(s *state.State, c *records.Cache, arns []string, clustered bool) error {
 	switch {
 	case len(arns) == 0:
@@ -142,7 +143,7 @@ func checkFile(ctx context.Context, s *state.State, arn string) error {
 
 const bucketARN = "arn:aws:s3:::"
 
-// openFile reads what one of SnapshotArns names.
+// openFile opens an element of SnapshotArns.
 func openFile(ctx context.Context, s *state.State, arn string) (io.ReadCloser, error) {
 	path := strings.TrimPrefix(arn, bucketARN)
 	bucket, name := filepath.Split(path)

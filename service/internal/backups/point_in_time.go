@@ -44,7 +44,7 @@ func WritePointInTime(ctx context.Context, s *state.State, c *records.Cache, to 
 	return plan.Write(files, to, func(int) {})
 }
 
-// restageMoment is writeMoment for a cache that is on record already.
+// restageMoment stages the point-in-time data of an existing record again.
 func restageMoment(ctx context.Context, s *state.State, m *records.PointInTime, to string) error {
 	from := s.Groups().Rows[m.Of]
 	if from == nil {
@@ -53,7 +53,8 @@ func restageMoment(ctx context.Context, s *state.State, m *records.PointInTime, 
 	return WritePointInTime(ctx, s, from, to, m.At)
 }
 
-// shardDataDir gives a directory with a shard's data, which is a copy if no server of this host has it. done removes that.
+// shardDataDir returns a directory with a shard's data. If the primary is on another host, it is a copy, which done
+// removes.
 func shardDataDir(s *state.State, c *records.Cache, sh *records.Shard) (dir string, done func(), err error) {
 	n := sh.Node(sh.Primary)
 	far := s.MachineOf(n.Host)
@@ -64,7 +65,7 @@ func shardDataDir(s *state.State, c *records.Cache, sh *records.Shard) (dir stri
 		return "", nil, err
 	}
 	done = func() { os.RemoveAll(dir) }
-	for range saveAttempts { // a file may go while another one comes
+	for range saveAttempts { // an AOF rewrite may replace files during the copy
 		var list []machine.FileInfo
 		if list, err = far.List(filepath.Join("nodes", n.ID)); err != nil {
 			break

@@ -13,7 +13,8 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state/statetest"
 )
 
-// TestSnapshotOfTheSameName: a host that was away while a snapshot was deleted and another one made by its name does not take the old files for the new ones, which may be as long.
+// TestSnapshotOfTheSameName: a host that missed the deletion of a snapshot does not mistake its files for those of a
+// new one with the same name and size.
 func TestSnapshotOfTheSameName(t *testing.T) {
 	s := statetest.New(t)
 	r := &records.Snapshot{Name: "latest", Sizes: map[string]int64{"0001": 20}, Ends: map[string]string{}}

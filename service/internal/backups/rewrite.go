@@ -1,6 +1,7 @@
 //go:build linux
 
-// Snapshots that are written anew for the cache that begins with them: they come from elsewhere, it has other shards, or its data is encrypted in another way.
+// Staging the initial data of a cache that cannot use a snapshot's files directly: they are external, or the shards or
+// the encryption differ.
 
 package backups
 
@@ -22,14 +23,14 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// StageData makes a directory with the data of each shard. A damaged snapshot is refused, as by a server.
+// StageData writes a directory with the data of each shard. It rejects a damaged snapshot.
 func StageData(ctx context.Context, s *state.State, c *records.Cache, dir string) (err error) {
-	if err := os.RemoveAll(dir); err != nil { // of an attempt that was interrupted
+	if err := os.RemoveAll(dir); err != nil { // left by an interrupted attempt
 		return err
 	}
 	defer func() {
 		if err != nil {
-			_ = os.RemoveAll(dir) // so does the end of the cache
+			_ = os.RemoveAll(dir) // deleting the cache removes it too
 		}
 	}()
 	if c.FromTime != nil {
@@ -66,7 +67,7 @@ func StageData(ctx context.Context, s *state.State, c *records.Cache, dir string
 	return nil
 }
 
-// placeIn says which shard of a new cache gets a key.
+// placeIn returns the function that assigns a key to a shard of a new cache.
 func placeIn(c *records.Cache) func(*rdb.Record) (int, error) {
 	if !c.Cluster {
 		return func(*rdb.Record) (int, error) { return 0, nil }
@@ -87,7 +88,7 @@ func placeIn(c *records.Cache) func(*rdb.Record) (int, error) {
 	}
 }
 
-// distributeKeys reads all files that a new cache begins with.
+// distributeKeys reads all source files of a new cache into the files of its shards.
 func distributeKeys(ctx context.Context, s *state.State, c *records.Cache, dir string, to *rdb.Dealer) error {
 	read := func(name string, open func() (io.ReadCloser, error)) error {
 		in, err := open()
@@ -125,9 +126,9 @@ func distributeKeys(ctx context.Context, s *state.State, c *records.Cache, dir s
 	return to.Close()
 }
 
-var errNoOrigin = errors.New("the source of the initial data is no longer known") // which is better than a cache that is empty
+var errNoOrigin = errors.New("the source of the initial data is no longer known") // fail rather than create an empty cache
 
-// contextReader can be read until a context ends.
+// contextReader fails once its context is canceled.
 type contextReader struct {
 	ctx context.Context
 	io.Reader
@@ -140,7 +141,7 @@ func (r contextReader) Read(b []byte) (int, error) {
 	return r.Reader.Read(b)
 }
 
-// contextFS has files that can be.
+// contextFS opens files whose reads fail once its context is canceled.
 type contextFS struct {
 	vfs.FS
 	ctx context.Context
@@ -168,7 +169,8 @@ func (f contextFile) ReadAt(b []byte, at int64) (int, error) {
 	return f.File.ReadAt(b, at)
 }
 
-// openShard reads the file that a snapshot has of a shard. An encrypted one and its ring need a directory of their own, which is made at aside.
+// openShard opens a snapshot's file of one shard. An encrypted file and its key ring need a directory of their own,
+// which is created at aside.
 func openShard(s *state.State, r *records.Snapshot, shard, aside string) (io.ReadCloser, error) {
 	path := snapshotPath(s, r.Name, shard)
 	if !r.Of.AtRest {
@@ -188,12 +190,12 @@ func openShard(s *state.State, r *records.Snapshot, shard, aside string) (io.Rea
 	return in.Open(filepath.Join(aside, datadir.DumpFile), os.O_RDONLY, 0)
 }
 
-// StagingDir is where the data lies that a new cache begins with.
+// StagingDir returns the directory for the initial data of a new cache.
 func StagingDir(s *state.State, c *records.Cache) string {
 	return filepath.Join(s.Options.Dir, "moments", c.SourceType()+"-"+c.ID)
 }
 
-// LinkSnapshot gives a node a snapshot's files.
+// LinkSnapshot links a snapshot's files into a node's directory.
 func LinkSnapshot(s *state.State, c *records.Cache, sh *records.Shard, dir string) error {
 	if err := shareRing(c, snapshotPath(s, c.FromSnapshot, sh.ID)+ringSuffix, filepath.Join(dir, crypt.RingName)); err != nil {
 		return err

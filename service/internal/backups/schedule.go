@@ -15,7 +15,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// runSchedule makes the daily snapshots, and removes those that are older than is wished for.
+// RunSchedule creates the daily snapshots and removes expired ones, until the service stops.
 func RunSchedule(s *state.State) {
 	tick := time.NewTicker(time.Minute)
 	defer tick.Stop()
@@ -77,7 +77,8 @@ func savedToday(s *state.State, c *records.Cache, now time.Time) bool {
 	})
 }
 
-// retentionDays is for how many days a daily snapshot is kept: as its cache says now, or said then, if that is gone or makes no more of them.
+// retentionDays returns the retention of a daily snapshot: the cache's current one, or the original one if the cache
+// has been deleted or has disabled snapshots.
 func retentionDays(s *state.State, r *records.Snapshot) int {
 	if c := s.TableOf(r.Of.Group).Rows[r.Of.ID]; c != nil && c.SnapshotRetention > 0 {
 		return c.SnapshotRetention
@@ -85,7 +86,7 @@ func retentionDays(s *state.State, r *records.Snapshot) int {
 	return r.Of.SnapshotRetention
 }
 
-// CheckUnused refuses to give up a snapshot whose files somebody writes or reads.
+// CheckUnused rejects the deletion of a snapshot whose files are being written or read.
 func CheckUnused(s *state.State, r *records.Snapshot) error {
 	if r.Status == records.StatusCreating || r.Export != nil {
 		return api.InvalidSnapshotStateFault.New("Snapshot %s has status %s.", r.Name, r.Status)

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Snapshots: files with all data of a cache, as of one moment for each shard.
+// Creating, copying and deleting snapshots. A snapshot has one RDB file per shard.
 
 package backups
 
@@ -21,24 +21,24 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// snapshotPath is where a snapshot's data of one shard lies. Files never change, so that copies of snapshots and servers can share them.
+// snapshotPath returns the file of one shard. Files are immutable, so copies and nodes can share them as hard links.
 func snapshotPath(s *state.State, name, shard string) string {
 	return filepath.Join(s.Options.Dir, "backups", name, shard+".rdb")
 }
 
-// RecordSnapshot records a snapshot that is to be made, and has it made unless that is left to the caller.
+// RecordSnapshot stores the record of a snapshot that is to be created.
 func RecordSnapshot(s *state.State, r *records.Snapshot) error {
 	r.Status, r.Created, r.Sizes = records.StatusCreating, time.Now().UTC(), map[string]int64{}
 	return s.Snapshots().Put(r.Name, r)
 }
 
-// StartSave makes a snapshot in the background; at the end its cache is available again.
+// StartSave creates a snapshot in the background, and then makes its cache available again.
 func StartSave(s *state.State, r *records.Snapshot) {
 	s.Start("snapshot "+r.Name, func() {
 		err := Save(s, r)
 
 		if s.Ctx.Err() != nil {
-			return // the next service goes on
+			return // the next service resumes it
 		}
 		if err != nil {
 			s.Log.Error("cannot create a snapshot", "snapshot", r.Name, "error", err)
@@ -50,7 +50,7 @@ func StartSave(s *state.State, r *records.Snapshot) {
 	})
 }
 
-// finishSnapshotting has a cache available again.
+// finishSnapshotting makes a cache available again after a snapshot.
 func finishSnapshotting(s *state.State, of *records.Cache) {
 	_, err := s.ChangeCache(of.Group, of.ID, func(c *records.Cache) error {
 		if c.Status == records.StatusSnapshotting {
@@ -63,7 +63,7 @@ func finishSnapshotting(s *state.State, of *records.Cache) {
 	}
 }
 
-// Save makes a snapshot and records how it went.
+// Save creates a snapshot and records the outcome.
 func Save(s *state.State, r *records.Snapshot) error {
 	sizes, ends := map[string]int64{}, map[string]string{}
 	var err error
@@ -92,10 +92,11 @@ func Save(s *state.State, r *records.Snapshot) error {
 
 const saveAttempts = 3
 
-// errNotSaved is a server's own word that it could not save.
+// errNotSaved means that the server has reported a failed save.
 var errNotSaved = errors.New("the save failed: see the node's log")
 
-// saveShard has a server save, a replica if there is one, and takes the file. A server or its host may be lost meanwhile: then another one does it, as soon as the loss is noticed.
+// saveShard saves a shard, on a replica if possible, and fetches the file. If the node or its host fails meanwhile, it
+// retries on another node.
 func saveShard(s *state.State, r *records.Snapshot, id string) (size int64, err error) {
 	failed, begun := 0, time.Now()
 	for attempt := 0; attempt < failoverAttempts; attempt++ {
@@ -104,7 +105,7 @@ func saveShard(s *state.State, r *records.Snapshot, id string) (size int64, err 
 			return 0, fmt.Errorf("%s no longer has a shard %s", r.Of.ID, id)
 		}
 		from := c.SnapshotNode(c.Shard(id))
-		if r.Final { // a replica may lack writes that nothing else will hold
+		if r.Final { // a replica may lack writes, which would be lost
 			from = c.Shard(id).Primary
 		}
 		if err = readyToSave(s, c, from, r.Final); err == nil {
@@ -113,12 +114,12 @@ func saveShard(s *state.State, r *records.Snapshot, id string) (size int64, err 
 		if err == nil {
 			return size, nil
 		}
-		if errors.Is(err, errRecovering) && time.Since(begun) < TransferLimit { // which takes as long as there is data
+		if errors.Is(err, errRecovering) && time.Since(begun) < TransferLimit { // recovery time depends on the dataset
 			attempt--
 		} else {
 			s.Log.Warn("a node failed to save its data", "node", from, "error", err)
 		}
-		var refused machine.ReplyError // one that was lost and is back may be loading its data still
+		var refused machine.ReplyError // a restarted server may still be loading
 		if errors.Is(err, errNotSaved) || errors.As(err, &refused) && !strings.HasPrefix(string(refused), "LOADING") {
 			if failed++; failed == saveAttempts {
 				return 0, err
@@ -135,7 +136,7 @@ func saveShard(s *state.State, r *records.Snapshot, id string) (size int64, err 
 
 var errRecovering = errors.New("the node is still recovering its data")
 
-// readyToSave refuses a server that has restarted and may not have all data yet. primary: it must be the primary.
+// readyToSave rejects a restarted server that may not have all data yet. If primary is true, it also rejects a replica.
 func readyToSave(s *state.State, c *records.Cache, id string, primary bool) error {
 	l, err := s.DialNode(c, id, machine.PollTimeout)
 	if err != nil {
@@ -156,7 +157,7 @@ func readyToSave(s *state.State, c *records.Cache, id string, primary bool) erro
 	return nil
 }
 
-// saveAndFetch has a node save, and takes its file.
+// saveAndFetch saves a node and fetches its file.
 func saveAndFetch(s *state.State, c *records.Cache, node, to string) (size int64, err error) {
 	if err := saveNode(s, c, node); err != nil {
 		return 0, err
@@ -185,13 +186,14 @@ func saveNode(s *state.State, c *records.Cache, id string) error {
 		switch {
 		case requested && saves != first:
 			return nil
-		case strings.Contains(text, "rdb_bgsave_in_progress:1"): // ours, or one that began too early
+		case strings.Contains(text, "rdb_bgsave_in_progress:1"): // our save, or one that started too early
 		case requested && !strings.Contains(text, "rdb_last_bgsave_status:ok"):
 			return errNotSaved
-		default: // not begun yet, or ended by a FLUSHALL
+		default: // not started yet, or canceled by FLUSHALL
 			_, err := l.Do(machine.PollTimeout, "BGSAVE")
 			var refused machine.ReplyError
-			if first, requested = saves, err == nil; !requested && (!errors.As(err, &refused) || !strings.Contains(string(refused), "progress")) { // else another job runs
+			// Otherwise another background job is running.
+			if first, requested = saves, err == nil; !requested && (!errors.As(err, &refused) || !strings.Contains(string(refused), "progress")) {
 				return err
 			}
 		}
@@ -201,7 +203,7 @@ func saveNode(s *state.State, c *records.Cache, id string) error {
 	}
 }
 
-// fetchFile takes a file of a node, whichever host that is on.
+// fetchFile copies a file from a node on any host.
 func fetchFile(s *state.State, c *records.Cache, node, name, to string) (size int64, err error) {
 	_, n := c.Find(node)
 	if err := s.MachineOf(n.Host).Fetch(node, name, to); err != nil {
@@ -245,7 +247,8 @@ func RemoveSnapshot(s *state.State, r *records.Snapshot) error {
 	return PurgeSnapshot(s, r)
 }
 
-// discard removes a directory that may have so much data that nobody can wait for it: hosts lose their leases while What a service that is killed leaves of it, sweepPrepared removes.
+// discard renames a directory and deletes it in the background, because deleting large files would block transactions.
+// After a crash, RemoveStaleStaging removes the remains.
 func discard(s *state.State, dir string) error {
 	aside, err := datadir.MoveToTrash(dir, filepath.Join(s.Options.Dir, "moments"))
 	if err != nil {
@@ -259,7 +262,7 @@ func discard(s *state.State, dir string) error {
 	return nil
 }
 
-// CopyFiles gives a snapshot that is on record already the data of the one that it is a copy of.
+// CopyFiles links the files of the source into a copy whose record has been committed.
 func CopyFiles(s *state.State, r *records.Snapshot) (*records.Snapshot, error) {
 	for _, sh := range r.Of.Shards {
 		from, to := snapshotPath(s, r.CopyOf, sh.ID), snapshotPath(s, r.Name, sh.ID)
@@ -276,7 +279,7 @@ func CopyFiles(s *state.State, r *records.Snapshot) (*records.Snapshot, error) {
 	})
 }
 
-// removeUnusedFinal removes last snapshots of caches that are not deleted: that was refused, or the service ended before it was on record.
+// removeUnusedFinal removes the final snapshots of caches whose deletion was not stored because the service crashed.
 func removeUnusedFinal(s *state.State) (err error) {
 	for _, r := range s.Snapshots().All() {
 		if r.Final && r.Status == records.StatusCreating && !slices.ContainsFunc(s.Caches(), func(c *records.Cache) bool { return c.FinalSnapshot == r.Name }) {
@@ -286,7 +289,7 @@ func removeUnusedFinal(s *state.State) (err error) {
 	return err
 }
 
-// Resume takes up what the last service has not ended.
+// Resume continues the snapshot operations that the previous service has left unfinished.
 func Resume(s *state.State) {
 	if err := removeUnusedFinal(s); err != nil {
 		s.Log.Error("cannot remove the final snapshot of a cache that was not deleted", "error", err)
@@ -298,7 +301,7 @@ func Resume(s *state.State) {
 		case r.Status == records.StatusDeleting:
 			err = RemoveSnapshot(s, r)
 		case r.CopyOf != "":
-			if _, err = CopyFiles(s, r); err != nil { // its caller has not heard of it
+			if _, err = CopyFiles(s, r); err != nil { // the copy was never acknowledged
 				err = errors.Join(err, RemoveSnapshot(s, r))
 			}
 		case r.Status == records.StatusCreating && !r.Final:
@@ -312,15 +315,16 @@ func Resume(s *state.State) {
 		}
 	}
 	for _, c := range s.Caches() {
-		if c.Status == records.StatusSnapshotting && !saving[records.KeyOf(c)] { // its snapshot has ended just before the last service did
+		// The previous service stopped right after the snapshot.
+		if c.Status == records.StatusSnapshotting && !saving[records.KeyOf(c)] {
 			finishSnapshotting(s, c)
 		}
 	}
 }
 
-const ringSuffix = ".keys" // beside a snapshot's file: the ring of the directory that it was written in
+const ringSuffix = ".keys" // next to a snapshot's file: the key ring of the directory that it was written in
 
-// shareRing gives an encrypted file's ring a place beside it, or back in a node's directory.
+// shareRing links the key ring of an encrypted file.
 func shareRing(c *records.Cache, from, to string) error {
 	if !c.AtRest {
 		return nil
@@ -329,7 +333,8 @@ func shareRing(c *records.Cache, from, to string) error {
 	return err
 }
 
-// HasSnapshot tells whether this host has all files of a snapshot. One that is on record nowhere counts as there: who reads it finds that out.
+// HasSnapshot reports whether this host has all files of a snapshot. It is also true if there is no such record, which
+// the reader then reports.
 func HasSnapshot(s *state.State, name string) bool {
 	r := s.Snapshots().Rows[name]
 	return r == nil || s.Fleet == nil || r.IsComplete(filepath.Dir(snapshotPath(s, name, "")))

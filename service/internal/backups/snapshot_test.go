@@ -1,6 +1,6 @@
 //go:build linux
 
-// What a killed service has left half done.
+// Recovery of interrupted snapshot operations, and retention.
 
 package backups
 
@@ -25,7 +25,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state/statetest"
 )
 
-func TestHalfDone(t *testing.T) {
+func TestResumeInterruptedOperations(t *testing.T) {
 	s := statetest.New(t, &records.Cache{ID: "new", Group: true, CacheStatus: records.CacheStatus{StagedData: "to be set"}}, &records.Cache{ID: "ends", Group: true, Operations: records.Operations{FinalSnapshot: "last"}})
 	of := &records.Cache{ID: "shop", Shards: []*records.Shard{{ID: "0001"}}}
 	for _, r := range []*records.Snapshot{
@@ -81,7 +81,8 @@ func TestHalfDone(t *testing.T) {
 	}
 }
 
-// TestSavedButNotAvailable: a service that ends just after a snapshot was recorded does not leave its cache waiting for ever.
+// TestSavedButNotAvailable: a crash right after a snapshot was recorded does not leave its cache in the status
+// snapshotting.
 func TestSavedButNotAvailable(t *testing.T) {
 	s := statetest.New(t, &records.Cache{ID: "shop", Group: true})
 	c, err := s.Groups().Change("shop", func(c *records.Cache) error {
@@ -99,8 +100,9 @@ func TestSavedButNotAvailable(t *testing.T) {
 	}
 }
 
-// TestOldSnapshots: daily ones go when their days are over, also if their cache is gone or makes no more of them, but none that a cache is being made from.
-func TestOldSnapshots(t *testing.T) {
+// TestSnapshotRetention: daily snapshots expire even if their cache is deleted or has disabled them, but not while they are
+// being restored.
+func TestSnapshotRetention(t *testing.T) {
 	shop := &records.Cache{ID: "shop", Group: true, CacheSpec: records.CacheSpec{Engine: records.EngineRedis, SnapshotRetention: 1, SnapshotWindow: "03:00-04:00"}}
 	s := statetest.New(t, shop, &records.Cache{ID: "off", Group: true, CacheSpec: records.CacheSpec{Engine: records.EngineRedis}}, &records.Cache{ID: "new", Group: true, Operations: records.Operations{FromSnapshot: "used"}})
 	noon := time.Date(2026, 12, 20, 12, 0, 0, 0, time.UTC)
@@ -127,7 +129,7 @@ func TestOldSnapshots(t *testing.T) {
 // savingHost is a host whose only server does nothing but save.
 type savingHost struct {
 	machine.Machine
-	loads int // for so many requests
+	loads int // the number of requests that it answers with LOADING
 	saves int
 }
 
@@ -166,13 +168,14 @@ type unreachableHost struct{ machine.Machine }
 
 func (unreachableHost) Dial(string) (net.Conn, error) { return nil, machine.ErrUnreachable }
 
-// TestSnapshotOfALostHost: the node that was to save is on a host that is lost, which is noticed after some seconds. Another node saves then, once it has loaded its data.
+// TestSnapshotOfALostHost: the host of the node that is to save is lost. Another node saves instead, once it has loaded
+// its data.
 func TestSnapshotOfALostHost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, fleet := statetest.WithHosts(t, statetest.TwoZones, &records.Cache{ID: "shop", Group: true, Shards: []*records.Shard{{ID: "0001", Primary: "shop-001", Nodes: []*records.Node{{ID: "shop-001", Host: "1"}, {ID: "shop-002", Host: "2", NodeStatus: records.NodeStatus{Synced: true}}}}}, CacheSpec: records.CacheSpec{Engine: records.EngineRedis}})
 		fleet.Machines = map[string]machine.Machine{"1": &savingHost{loads: 2 * saveAttempts}, "2": unreachableHost{}}
 		go func() {
-			time.Sleep(6 * time.Second) // by the test's own clock
+			time.Sleep(6 * time.Second) // virtual time
 			if _, err := s.Groups().Change("shop", func(c *records.Cache) error {
 				c.Shards[0].Nodes[1].Synced = false
 				return nil

@@ -20,7 +20,7 @@ import (
 
 var errGone = errors.New("the cache no longer exists")
 
-// StringSource is the data of one cache for another one.
+// StringSource returns the strings of from as a source for the cache to.
 func StringSource(s *state.State, from, to *records.Cache) transfer.Source {
 	var shards []transfer.Dial
 	for _, sh := range from.Shards {
@@ -35,7 +35,7 @@ func StringSource(s *state.State, from, to *records.Cache) transfer.Source {
 	return &transfer.FromRedis{Shards: shards, ItemMax: int(limit)}
 }
 
-// dialer reaches whoever is the primary of a shard at that moment.
+// dialer connects to the current primary of a shard.
 func dialer(s *state.State, c *records.Cache, sh *records.Shard) transfer.Dial {
 	return func() (net.Conn, error) {
 		now := s.TableOf(c.Group).Rows[c.ID]
@@ -50,10 +50,10 @@ func dialer(s *state.State, c *records.Cache, sh *records.Shard) transfer.Dial {
 	}
 }
 
-// failoverAttempts, a second apart, are enough for a host to be missed, and for others to take over its primaries.
+// failoverAttempts, one second apart, outlast the detection of a lost host and the failover of its primaries.
 const failoverAttempts = 30
 
-// CopyStrings says what cannot move, then copies the rest. A server may end meanwhile: then it begins anew.
+// CopyStrings reports the keys that cannot be copied, and copies the rest. It starts over if a server fails meanwhile.
 func CopyStrings(ctx context.Context, s *state.State, to *records.Cache) error {
 	from := s.TableOf(to.FromCache.Group).Rows[to.FromCache.ID]
 	room := s.MaxMemory(to)

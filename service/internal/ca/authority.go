@@ -1,6 +1,6 @@
 //go:build linux
 
-// authority: signs the certificates of caches with encryption in transit. Clients need its own, ca.crt.
+// Authority: issues the certificates of nodes. Clients verify them with ca.crt.
 
 package ca
 
@@ -33,29 +33,29 @@ const (
 	CertKey       = "tls.key"
 
 	AuthorityLife = 20 * 365 * 24 * time.Hour
-	certLife      = 10 * 365 * 24 * time.Hour // a server gets a new one at each start
-	renewBefore   = 30 * 24 * time.Hour       // and when its own is not good for longer than this
+	certLife      = 10 * 365 * 24 * time.Hour // a node gets a new certificate at each start
+	renewBefore   = 30 * 24 * time.Hour       // and when its certificate expires within this time
 )
 
-// Authority is made when the first cache needs it, unless the operator has brought one.
+// Authority is created on first use, unless the operator has provided one.
 type Authority struct {
 	Dir     string
-	Publish func(names ...string) error // brings files to all hosts
+	Publish func(names ...string) error // replicates files to all hosts
 
-	mu          sync.Mutex // guards what follows
+	mu          sync.Mutex // guards the fields below
 	cert        *x509.Certificate
 	key         crypto.Signer
 	unpublished bool // the files were created here and are not known to be replicated
 }
 
-// Issue writes a certificate for a node, which may be found at any address of its cache, and tells until when it is good.
+// Issue writes a certificate and its key for some addresses into dir, and returns when it expires.
 func (a *Authority) Issue(dir string, addresses ...string) (ends time.Time, err error) {
 	cert, signer, err := a.load()
 	if err != nil {
 		return ends, fmt.Errorf("cannot use the certificate authority: %w", err)
 	}
 	t := Template("cachesrv", certLife)
-	if t.NotAfter.After(cert.NotAfter) { // of an authority that the operator has brought
+	if t.NotAfter.After(cert.NotAfter) { // the operator's CA may expire earlier
 		t.NotAfter = cert.NotAfter
 	}
 	t.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
@@ -71,7 +71,7 @@ func (a *Authority) Issue(dir string, addresses ...string) (ends time.Time, err 
 	return t.NotAfter, store(filepath.Join(dir, CertFile), filepath.Join(dir, CertKey), t, cert, key, signer)
 }
 
-// ShouldRenew tells whether a certificate ends soon, and a new one would be good for longer.
+// ShouldRenew reports whether a certificate expires soon, and a new one would last longer.
 func (a *Authority) ShouldRenew(ends time.Time) bool {
 	if ends.IsZero() || time.Until(ends) > renewBefore {
 		return false
@@ -81,7 +81,7 @@ func (a *Authority) ShouldRenew(ends time.Time) bool {
 	return a.open() == nil && a.cert.NotAfter.After(ends)
 }
 
-// FirstCertificate parses the first one in a text; nil if there is none.
+// FirstCertificate parses the first certificate of a PEM text. It returns nil if there is none.
 func FirstCertificate(text []byte) *x509.Certificate {
 	block, _ := pem.Decode(text)
 	if block == nil {
@@ -91,10 +91,10 @@ func FirstCertificate(text []byte) *x509.Certificate {
 	return c
 }
 
-// Path is what clients need to know the servers.
+// Path returns the path of the CA certificate.
 func (a *Authority) Path() string { return filepath.Join(a.Dir, AuthorityFile) }
 
-// open reads the authority, or makes it. a.mu is held.
+// open loads the CA, or creates it. a.mu is held.
 func (a *Authority) open() error {
 	if a.cert != nil {
 		return nil
@@ -135,7 +135,7 @@ func (a *Authority) open() error {
 	return nil
 }
 
-// parseKey reads a key as openssl writes it, in any of its forms.
+// parseKey parses a private key in any of OpenSSL's formats.
 func parseKey(der []byte) (crypto.Signer, error) {
 	if ctl, err := x509.ParseECPrivateKey(der); err == nil {
 		return ctl, nil
@@ -156,7 +156,7 @@ func Template(name string, life time.Duration) *x509.Certificate {
 	return &x509.Certificate{SerialNumber: number, Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-time.Hour), NotAfter: now.Add(life), KeyUsage: x509.KeyUsageDigitalSignature}
 }
 
-// store signs a certificate and writes it, the key first: a certificate that is there has its key.
+// store signs a certificate and writes it after its key, so that a certificate never exists without one.
 func store(certPath, keyPath string, t, by *x509.Certificate, key *ecdsa.PrivateKey, signer crypto.Signer) error {
 	cert, err := x509.CreateCertificate(rand.Reader, t, by, &key.PublicKey, signer)
 	if err != nil {

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Certificates are replaced before they end.
+// Certificates are renewed before they expire.
 
 package ca
 
@@ -21,7 +21,7 @@ func TestCertificatesAreReplacedInTime(t *testing.T) {
 		t.Errorf("%s, %v", ends, err)
 	}
 
-	// An authority of the operator's own that ends soon: no certificate can be good for longer.
+	// The operator's CA expires soon, and no certificate can outlast it.
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)

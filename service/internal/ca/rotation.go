@@ -26,8 +26,8 @@ const (
 	nextAuthorityKey  = "ca-next.key"
 )
 
-// rotateAuthority makes the next authority the one that signs. The previous one stays in ca.crt behind it, so that
-// replicas trust both while the keepers replace the certificates. Installing the same authority again removes it.
+// Rotate makes the next CA the signing one. The previous CA stays in ca.crt after it, so that replicas trust both while
+// the controllers replace the certificates. Installing the same CA again removes the previous one.
 func (a *Authority) Rotate(replicate func(bundle, key string) error) error {
 	in := func(name string) string { return filepath.Join(a.Dir, name) }
 	bundle, err := os.ReadFile(in(NextAuthorityFile))
@@ -59,7 +59,8 @@ func (a *Authority) Rotate(replicate func(bundle, key string) error) error {
 	for _, der := range pair.Certificate {
 		bundle = append(bundle, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
 	}
-	if err := replicate(string(bundle), string(key)); err != nil { // first, or the replicated files would overwrite the new ones
+	// First, or the replicated files would overwrite the new ones.
+	if err := replicate(string(bundle), string(key)); err != nil {
 		return err
 	}
 	a.mu.Lock()
@@ -71,7 +72,7 @@ func (a *Authority) Rotate(replicate func(bundle, key string) error) error {
 	return errors.Join(os.Remove(in(NextAuthorityFile)), os.Remove(in(nextAuthorityKey)))
 }
 
-// Superseded reports whether a node's certificate was signed by an authority that has been replaced; nil: it has none.
+// Superseded reports whether a certificate was signed by a CA that has been replaced. cert may be nil.
 func (a *Authority) Superseded(cert *x509.Certificate) bool {
 	if cert == nil || !datadir.Exists(a.Path()) {
 		return false

@@ -1,6 +1,6 @@
 //go:build linux
 
-// What callers change is told when it is done, and once.
+// A modification emits its events once, when it is complete.
 
 package controller
 

@@ -13,8 +13,9 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
 
-// rebuildWrongMode ends a replica that is not in the mode that it should be, with its data: it begins anew in the other one. So does a node that cannot follow the primary, since a client has used
-// another database meanwhile. true: there was one.
+// rebuildWrongMode removes a replica that runs in the wrong mode, along with its data, so that it restarts in the right
+// one. It also removes a node that cannot sync because a client has used another database. It reports whether it found
+// one.
 func (ctl *controller) rebuildWrongMode(c *records.Cache) bool {
 	sh := c.Shards[0]
 	for _, n := range sh.Nodes {
@@ -31,8 +32,9 @@ func (ctl *controller) rebuildWrongMode(c *records.Cache) bool {
 	return false
 }
 
-// enableCluster takes the next step of a group whose cluster mode is being enabled. One replica is first: as a cluster of its own it follows the primary, whose place it takes in order, so that
-// no write is lost. Then the others join it, one after the other. settled: the last step is done.
+// enableCluster takes the next step of enabling cluster mode. One replica becomes a cluster of its own, replicates from
+// the primary, and takes over in a switchover, so that no write is lost. The other nodes then join it one at a time.
+// settled means that the previous step is complete.
 func (ctl *controller) enableCluster(c *records.Cache, settled bool) {
 	sh := c.Shards[0]
 	if !c.Cluster && ctl.checkDatabases(c, sh) {
@@ -73,7 +75,8 @@ func (ctl *controller) enableCluster(c *records.Cache, settled bool) {
 	})
 }
 
-// checkDatabases gives up if a client has stored something that cluster mode has no place for.
+// checkDatabases cancels the operation if there are keys outside database 0. It returns true if the operation must not
+// proceed.
 func (ctl *controller) checkDatabases(c *records.Cache, sh *records.Shard) bool {
 	m := ctl.members[sh.Primary]
 	if !m.up() || m.conn == nil || m.info.Cluster {

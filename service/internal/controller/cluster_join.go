@@ -1,6 +1,6 @@
 //go:build linux
 
-// How servers become a cluster, and new ones a part of it.
+// Forming a cluster, and adding nodes to it.
 
 package controller
 
@@ -18,18 +18,20 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
 
-// formCluster makes a cluster of the servers, which have their slots first, so that all data that they begin with is in its place. Replicas that not every shard has join later. If it fails
-// half way, they begin anew: nobody has been told of them.
+// formCluster creates the cluster. Slots are assigned first, so that the initial data is on the right nodes. Replicas
+// that not every shard has join later. After a failure all nodes are reset, which is safe because no client knows them
+// yet.
 func (ctl *controller) formCluster(c *records.Cache) {
 	each, there := actions.MaxReplicas+1, make([][]*records.Node, len(c.Shards))
 	for i, sh := range c.Shards {
 		there[i] = ctl.reachableNodes(sh)
 		each = min(each, len(there[i]))
 		words := []string{"CLUSTER", "ADDSLOTSRANGE"}
-		for primary, last := range records.SlotRanges(sh.Slots) {
-			words = append(words, strconv.Itoa(primary), strconv.Itoa(last))
+		for first, last := range records.SlotRanges(sh.Slots) {
+			words = append(words, strconv.Itoa(first), strconv.Itoa(last))
 		}
-		if err := ctl.members[sh.Primary].command(words...); err != nil && !strings.Contains(err.Error(), "already busy") { // it has them
+		// Already assigned.
+		if err := ctl.members[sh.Primary].command(words...); err != nil && !strings.Contains(err.Error(), "already busy") {
 			ctl.log.Debug("cannot assign slots to a server: retrying", "node", sh.Primary, "error", err)
 			return
 		}
@@ -57,7 +59,8 @@ func (ctl *controller) formCluster(c *records.Cache) {
 	}, words...)
 }
 
-// formationStalled tells that all servers have been up for a while without becoming a cluster that works: one was lost on the way, or before a replica had the data to take its place.
+// formationStalled reports whether all nodes have been up for a while without forming a working cluster: a node was
+// lost during formation, or before a replica was in sync.
 func (ctl *controller) formationStalled(c *records.Cache) bool {
 	whole := true
 	for _, sh := range c.Shards {
@@ -81,7 +84,8 @@ func (ctl *controller) formationStalled(c *records.Cache) bool {
 	return !whole && time.Since(ctl.splitSince) > 2*slowThreshold
 }
 
-// resetCluster removes all servers of a cache that nobody has been told of. They are no cluster any more before the first one goes: who takes over in between makes another one of them.
+// resetCluster removes all servers of a cache that has never been available. The record is reset first, so that a
+// controller that takes over midway forms a new cluster.
 func (ctl *controller) resetCluster() {
 	if ctl.change(func(c *records.Cache) {
 		c.Formed = false
@@ -96,7 +100,7 @@ func (ctl *controller) resetCluster() {
 	}
 }
 
-// reachableNodes gives the primary of a shard, and the replicas whose hosts are not silent.
+// reachableNodes returns the primary of a shard, and the replicas whose hosts are not lost.
 func (ctl *controller) reachableNodes(sh *records.Shard) []*records.Node {
 	list := []*records.Node{sh.Node(sh.Primary)}
 	for _, n := range sh.Nodes {
@@ -114,7 +118,7 @@ func (ctl *controller) join(c *records.Cache, sh *records.Shard, n *records.Node
 	}
 	ctl.runCluster(c, func(err error) {
 		if err != nil && ctl.s.Ctx.Err() != nil {
-			return // the next service goes on
+			return // the next service resumes it
 		}
 		if err != nil {
 			ctl.failed("cannot add a node to the cluster", n.ID, err)
@@ -124,13 +128,14 @@ func (ctl *controller) join(c *records.Cache, sh *records.Shard, n *records.Node
 					ctl.resetNode(sh, n)
 				}
 				return
-			} // else it took over before its joining was on record, and may have the only data
+			} // otherwise it was promoted before its join was recorded, and may have the only copy
 		}
 		ctl.changeNode(n.ID, func(n *records.Node) { n.Joined = true })
 	}, words...)
 }
 
-// resetNode frees a node from what it has begun. It may have come half way, or have data of before its host was lost, which is removed if the node itself says that it serves no slots.
+// resetNode undoes a partial join. A replica that still has data from before its host was lost is removed, if it
+// reports that it serves no slots.
 func (ctl *controller) resetNode(sh *records.Shard, n *records.Node) {
 	m := ctl.members[n.ID]
 	err := m.command("CLUSTER", "RESET")
@@ -142,7 +147,7 @@ func (ctl *controller) resetNode(sh *records.Shard, n *records.Node) {
 	}
 }
 
-// runCluster runs `cachesrv cluster` with words.
+// runCluster runs `cachesrv cluster` as a job.
 func (ctl *controller) runCluster(c *records.Cache, then func(err error), words ...string) {
 	words = append([]string{"cluster", words[0], "--user=" + machine.ServiceUser}, words[1:]...)
 	if c.TLS {

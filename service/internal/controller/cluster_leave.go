@@ -1,6 +1,6 @@
 //go:build linux
 
-// Fewer nodes. In cluster mode they leave the cluster first, after their slots have moved to others.
+// Removing nodes from a cluster, after their slots have been migrated.
 
 package controller
 
@@ -13,7 +13,8 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
 
-// leave takes a node out of the cluster. known is an option that names another one. A primary hands its role over first if its shard stays.
+// leave removes a node from the cluster. known is the flag that names another node. A primary whose shard remains fails
+// over first.
 func (ctl *controller) leave(c *records.Cache, sh *records.Shard, n *records.Node, known string) {
 	if candidates := sh.Staying(); n.ID == sh.Primary && len(candidates) > 0 {
 		if at := slices.IndexFunc(candidates, func(n *records.Node) bool { return ctl.members[n.ID].info.InSync }); at >= 0 {
@@ -45,8 +46,8 @@ func (ctl *controller) leave(c *records.Cache, sh *records.Shard, n *records.Nod
 	}, "remove", known, c.HostPort(n.Address))
 }
 
-// canSpare tells whether the nodes that are up can decide without one of them. While a host is away, the cluster may still count on the vote of the node that has left before: with a second one gone
-// too soon it could decide nothing until that host is back.
+// canSpare reports whether the nodes that are up form a quorum without n. While a host is lost, the node that left last
+// may still be a voter, and removing another one would block the cluster until the host returns.
 func (ctl *controller) canSpare(c *records.Cache, n *records.Node) bool {
 	rest, voters := 0, int64(0)
 	for _, sh := range c.Shards {
@@ -62,7 +63,8 @@ func (ctl *controller) canSpare(c *records.Cache, n *records.Node) bool {
 	return int64(2*rest) > voters
 }
 
-// forgetLostNode has the cluster forget a node that cannot be asked to leave, since its host is silent. One that has slots still is waited for. What follows sees that it is gone.
+// forgetLostNode removes a node on a lost host with CLUSTER FORGET, unless it still has slots. A later reconcile sees
+// that it has left.
 func (ctl *controller) forgetLostNode(c *records.Cache, n *records.Node) {
 	line := lineAt(ctl.clusterNodes(c), c.HostPort(n.Address))
 	if !strings.Contains(line, "slave") && !isEmptyPrimary(line) {
@@ -71,7 +73,7 @@ func (ctl *controller) forgetLostNode(c *records.Cache, n *records.Node) {
 	ctl.forgetMember(c, line)
 }
 
-// forgetMember has the cluster forget the member of a line of CLUSTER NODES.
+// forgetMember sends CLUSTER FORGET for a line of CLUSTER NODES.
 func (ctl *controller) forgetMember(c *records.Cache, line string) {
 	id, _, _ := strings.Cut(line, " ")
 	for _, sh := range c.Shards {
@@ -83,8 +85,8 @@ func (ctl *controller) forgetMember(c *records.Cache, line string) {
 	}
 }
 
-// forgetStaleMembers removes the members that nodes were before they were rebuilt on another host: the cluster keeps them as
-// failed ones without an address. true: there are none.
+// forgetStaleMembers removes the former identities of nodes that were rebuilt on another host, which the cluster lists
+// as failed and without an address. It returns true if there are none.
 func (ctl *controller) forgetStaleMembers(c *records.Cache) (none bool) {
 	view := ctl.clusterNodes(c)
 	none = view != ""
@@ -97,14 +99,15 @@ func (ctl *controller) forgetStaleMembers(c *records.Cache) (none bool) {
 	return none
 }
 
-// belongs tells whether the cluster has a node. A service that was killed may have taken it out, and have had no time to record that.
+// belongs reports whether a node may be a cluster member. A service may have crashed after removing it and before
+// recording that.
 func (ctl *controller) belongs(c *records.Cache, n *records.Node) bool {
 	text := ctl.clusterNodes(c)
 	return text == "" || lineAt(text, c.HostPort(n.Address)) != ""
 }
 
-// empty tells for certain that a shard which is to stay has had no slots yet, and no keys: the others still have its lost primary as such, and none of its nodes has taken over. One that was only
-// joining may be between two clusters, and need not say so.
+// empty reports whether a remaining shard certainly has neither slots nor keys: the cluster still lists its lost
+// primary without slots, and no replica has been promoted. A node that is still joining need not respond.
 func (ctl *controller) empty(c *records.Cache, sh *records.Shard) bool {
 	if len(sh.Staying()) == 0 || sh.Slots != "" || !isEmptyPrimary(lineAt(ctl.clusterNodes(c), c.HostPort(sh.Node(sh.Primary).Address))) {
 		return false
@@ -122,7 +125,7 @@ func (ctl *controller) empty(c *records.Cache, sh *records.Shard) bool {
 	return true
 }
 
-// keys is how many a server has.
+// keys returns the reply to DBSIZE.
 func (m *member) keys() (string, error) {
 	if !m.up() || m.conn == nil {
 		return "", machine.ErrUnreachable
@@ -130,13 +133,15 @@ func (m *member) keys() (string, error) {
 	return m.conn.Do(machine.PollTimeout, "DBSIZE")
 }
 
-// isEmptyPrimary tells that a line of CLUSTER NODES is about a primary without slots, which would be behind its eighth word.
+// isEmptyPrimary reports whether a line of CLUSTER NODES describes a primary without slots, which would follow the
+// eighth field.
 func isEmptyPrimary(line string) bool {
 	words := strings.Fields(line)
 	return len(words) == 8 && strings.Contains(words[2], "master")
 }
 
-// clusterNodes is what a node that stays says of the cluster; "": none knows. One that the others cannot reach may have missed that slots have moved, or that a node has joined.
+// clusterNodes returns CLUSTER NODES from a remaining node that has a quorum, or "". A partitioned node may have missed
+// slot migrations and joins.
 func (ctl *controller) clusterNodes(c *records.Cache) string {
 	for _, sh := range c.Shards {
 		for _, n := range sh.Staying() {
@@ -154,7 +159,7 @@ func (ctl *controller) clusterNodes(c *records.Cache) string {
 	return ""
 }
 
-// lineAt is the line about the node at an address, "" if there is none.
+// lineAt returns the line of CLUSTER NODES for an address, or "".
 func lineAt(nodes, address string) string {
 	for line := range strings.Lines(nodes) {
 		if strings.Contains(line, " "+address+"@") {
@@ -173,10 +178,10 @@ func (ctl *controller) failOverTo(sh *records.Shard, to string) {
 	}
 }
 
-// retiredAddressTTL is long enough for clients to have used the address once more, or asked anew for all.
+// retiredAddressTTL is long enough for clients to be redirected or to refresh their slot maps.
 const retiredAddressTTL = 10 * time.Minute
 
-// expireRetiredAddresses gives up addresses after a while.
+// expireRetiredAddresses releases the retired addresses whose TTL has passed.
 func (ctl *controller) expireRetiredAddresses(c *records.Cache) {
 	var over []string
 	for _, f := range c.RetiredAddresses {

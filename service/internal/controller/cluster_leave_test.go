@@ -1,6 +1,6 @@
 //go:build linux
 
-// Which slots there are in a text, and how far they are on their way.
+// Decisions about slots, quorum and lost shards in cluster mode.
 
 package controller
 
@@ -30,7 +30,7 @@ func TestOwnSlots(t *testing.T) {
 	}
 }
 
-// TestShardWithoutSlots: the lost primary of a new shard may be replaced by another node that begins anew. One that has slots, or had them before a replica took over, never is.
+// TestShardWithoutSlots: only a lost primary that has never had slots may be replaced by an empty node.
 func TestShardWithoutSlots(t *testing.T) {
 	const nodes = "a 127.0.0.1:1@2 master,fail - 0 0 1 disconnected\nb 127.0.0.1:11@12 master - 0 0 1 connected 0-99\nc 127.0.0.1:12@13 slave,fail b 0 0 1 disconnected\n"
 	for address, want := range map[string]bool{"127.0.0.1:1": true, "127.0.0.1:11": false, "127.0.0.1:12": false, "127.0.0.1:111": false} {
@@ -40,7 +40,8 @@ func TestShardWithoutSlots(t *testing.T) {
 	}
 }
 
-// TestLostShards: a new shard without slots begins anew when the host of its primary is lost, if nodes that have heard of every decision say so.
+// TestLostShards: a new shard without slots is rebuilt when its primary's host is lost, if a node with a quorum
+// confirms that it is empty.
 func TestLostShards(t *testing.T) {
 	for what, x := range map[string]struct {
 		cutOff bool
@@ -69,7 +70,7 @@ func TestLostShards(t *testing.T) {
 	}
 }
 
-// says is a link to a server that has an answer for each command's first word.
+// says returns a connection to a server that has a fixed reply for each command name.
 func says(t *testing.T, answers map[string]string) *machine.Conn {
 	here, there := net.Pipe()
 	t.Cleanup(func() { here.Close() })
@@ -87,8 +88,9 @@ func says(t *testing.T, answers map[string]string) *machine.Conn {
 	return &machine.Conn{Socket: here, In: bufio.NewReader(here)}
 }
 
-// TestOlderServersDecide: the servers of a cluster do not say how many decide if they run the program of before. They are replaced only when the cluster is settled.
-func TestOlderServersDecide(t *testing.T) {
+// TestQuorumOfOlderServers: servers of an earlier release do not report their voters. The cluster must still settle, or
+// they would never be upgraded.
+func TestQuorumOfOlderServers(t *testing.T) {
 	for voters, want := range map[int64]bool{0: true, 1: false, 3: true} {
 		c := statetest.Sharded(1, 1)
 		ctl := newController(statetest.New(t, c), c)
@@ -103,8 +105,8 @@ func TestOlderServersDecide(t *testing.T) {
 	}
 }
 
-// TestTwoLeaveWhileAHostIsAway: a node stays while the cluster could decide nothing without it.
-func TestTwoLeaveWhileAHostIsAway(t *testing.T) {
+// TestRemovalKeepsQuorum: a node is not removed while the quorum depends on it.
+func TestRemovalKeepsQuorum(t *testing.T) {
 	for _, x := range []struct {
 		voters int64
 		away   int // of four nodes

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Requests that ElastiCache and SNS accept or refuse, and what they make of a node's files.
+// Settings of caches that an earlier release has created.
 
 package controller
 

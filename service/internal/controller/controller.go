@@ -1,6 +1,6 @@
 //go:build linux
 
-// keeper: one goroutine for each cache that makes what runs fit the record.
+// controller: the goroutine that reconciles the nodes of one cache with its record.
 
 package controller
 
@@ -21,7 +21,8 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// controller has all that concerns the processes of one cache. Only its goroutine touches the fields.
+// controller holds what is known about the nodes of one cache. Apart from wake, done and retired, only its goroutine
+// uses the fields.
 type controller struct {
 	s                    *state.State
 	id                   string
@@ -34,27 +35,27 @@ type controller struct {
 	pace                 pacer
 	errs                 []error // of the current Reconcile; see failed
 	applied              configRevision
-	job                  *job      // nil: none runs
-	slotsReadAt          time.Time // when the slots were counted last, while they move
-	snapshotWaitReported bool      // for a snapshot that another host has, which callers were told
-	splitSince           time.Time // since when all servers are up without being one cluster; zero: they are one, or on their way
+	job                  *job      // nil if none is running
+	slotsReadAt          time.Time // when the progress of slot migration was last read
+	snapshotWaitReported bool      // the event about a snapshot on another host has been emitted
+	splitSince           time.Time // since when all nodes have been up without forming one cluster
 	done                 chan struct{}
-	newCache             bool            // the cache is new: what runs under the names of its nodes is a leftover
-	predecessorDone      <-chan struct{} // the end of the keeper that had the servers before; nil: none had
+	newCache             bool            // servers that run under the names of its nodes are leftovers
+	predecessorDone      <-chan struct{} // closed when the previous controller of its nodes has stopped; may be nil
 
 	progress            stallWatch
-	faultSince          time.Time      // see watchHealth; zero: the cache serves
+	faultSince          time.Time      // see watchHealth; zero while the cache is healthy
 	impaired            bool           // published through State.Observed
-	staleMembersChecked *records.Cache // the record with which forgetGhosts last found nothing to do
+	staleMembersChecked *records.Cache // the record for which forgetStaleMembers last found nothing
 	stopped             bool           // see stopRejected
-	finalSave           chan error     // gets the outcome of the final snapshot; nil: none is being made
+	finalSave           chan error     // receives the outcome of the final snapshot; nil if none is running
 }
 
 func newController(s *state.State, c *records.Cache) *controller {
 	return &controller{s: s, id: c.ID, group: c.Group, created: c.Created, log: s.Log.Named(c.ID), wake: make(chan struct{}, 1), members: map[string]*member{}, done: make(chan struct{})}
 }
 
-// trigger has the keeper look at once.
+// trigger requests an immediate reconcile. Any goroutine may call it.
 func (ctl *controller) trigger() {
 	select {
 	case ctl.wake <- struct{}{}:
@@ -62,7 +63,7 @@ func (ctl *controller) trigger() {
 	}
 }
 
-// run ends with the cache or with the service. The processes stay where it is the service.
+// run reconciles until the cache is deleted or the service stops. In the latter case, the nodes keep running.
 func (ctl *controller) run(ctx context.Context) {
 	defer close(ctl.done)
 	defer ctl.release()
@@ -143,7 +144,7 @@ func (ctl *controller) record() *records.Cache {
 	return c
 }
 
-// change records what f makes of the cache. When the disk refuses, the next pass tries again.
+// change applies f to the record and returns the committed result. After a failure it returns nil, and Reconcile fails.
 func (ctl *controller) change(f func(c *records.Cache)) *records.Cache {
 	return ctl.changeIf(func(*state.State, *records.Cache) bool { return true }, f)
 }
@@ -180,7 +181,7 @@ func (ctl *controller) update(f func(s *state.State, now *records.Cache) error) 
 	return committed && err == nil
 }
 
-// sleep waits for the next look. The end of any process is a reason to look at once.
+// sleep waits for the delay or for a trigger.
 func (ctl *controller) sleep(ctx context.Context, delay time.Duration) {
 	timer := time.NewTimer(delay)
 	defer timer.Stop()
@@ -191,7 +192,7 @@ func (ctl *controller) sleep(ctx context.Context, delay time.Duration) {
 	}
 }
 
-// converge looks at everything once and takes the next steps. settled: nothing is left to be done.
+// converge observes the nodes and takes the next steps. It reports whether none is left.
 func (ctl *controller) converge(c *records.Cache) (settled bool) {
 	ctl.removeDeparted(c)
 	ctl.observe(c)
@@ -215,7 +216,7 @@ func (ctl *controller) converge(c *records.Cache) (settled bool) {
 		ctl.change(func(c *records.Cache) { c.Leased = needsLease(ctl.s, c) })
 	}
 	ctl.relocate(c, settled)
-	if now := ctl.record(); now != c { // a step has changed it, or a caller has
+	if now := ctl.record(); now != c { // changed by a step or by an API action
 		return false
 	}
 	settled = ctl.assignEndpoints(c) && settled
@@ -249,7 +250,8 @@ func (ctl *controller) finish(c *records.Cache) {
 			s.FailoverEvent(c, false)
 		}
 		_, err := s.ChangeCache(ctl.group, ctl.id, func(c *records.Cache) error {
-			c.Status, c.Changes, c.FailoverTest = records.StatusAvailable, nil, "" // the primary under test may have exited before it was killed
+			// The primary under test may have exited before it was killed.
+			c.Status, c.Changes, c.FailoverTest = records.StatusAvailable, nil, ""
 			c.Added, c.RollingBack = nil, false
 			c.Fresh, c.FromSnapshot, c.FromFiles, c.FromTime, c.FromCache, c.StagedData, c.StagedOn = false, "", nil, nil, nil, "", ""
 			return nil
@@ -263,20 +265,22 @@ func (ctl *controller) finish(c *records.Cache) {
 	}
 }
 
-// observe brings all members up to date, at the same time: one that does not answer delays nobody.
+// observe polls all nodes concurrently, so that an unresponsive one does not delay the others.
 func (ctl *controller) observe(c *records.Cache) {
 	var all sync.WaitGroup
 	for _, sh := range c.Shards {
 		for _, n := range sh.Nodes {
 			m := ctl.members[n.ID]
-			primary := ctl.newCache && (m == nil || c.Fresh)                                             // a host that has joined again keeps its nodes: see adopt
-			if m != nil && m.host != n.Host && (m.hostLost || ctl.s.HostLost(m.host) || ctl.remove(m)) { // it has moved to another host
+			// A host that has rejoined keeps its nodes; see adoptNode.
+			wipe := ctl.newCache && (m == nil || c.Fresh)
+			// It has moved to another host.
+			if m != nil && m.host != n.Host && (m.hostLost || ctl.s.HostLost(m.host) || ctl.remove(m)) {
 				m.disconnect()
 				m = nil
 			}
 			if m == nil {
 				on := ctl.s.MachineOf(n.Host)
-				m = &member{id: n.ID, host: n.Host, machine: on, dir: on.StagingDir(n.ID), log: ctl.log.With("node", n.ID), trigger: ctl.trigger, ctx: ctl.s.Ctx, needsWipe: primary}
+				m = &member{id: n.ID, host: n.Host, machine: on, dir: on.StagingDir(n.ID), log: ctl.log.With("node", n.ID), trigger: ctl.trigger, ctx: ctl.s.Ctx, needsWipe: wipe}
 				ctl.members[n.ID] = m
 			}
 			all.Add(1)
@@ -292,7 +296,7 @@ func (ctl *controller) observe(c *records.Cache) {
 		if m.hostLost && !m.lossReported {
 			ctl.s.NodeEvent(c, m.id, "The host of cache node %s does not respond", m.id)
 		}
-		if m.lossReported = m.hostLost; m.hostReturned { // it may not have heard of other settings
+		if m.lossReported = m.hostLost; m.hostReturned { // it may have missed new settings
 			m.hostReturned, ctl.applied = false, configRevision{}
 		}
 		if m.hung() {
@@ -303,7 +307,7 @@ func (ctl *controller) observe(c *records.Cache) {
 	}
 }
 
-// publishDown notes which servers do not serve, for the answers to callers.
+// publishDown publishes which nodes are out of service, for API responses.
 func (ctl *controller) publishDown() {
 	for _, m := range ctl.members {
 		if down := !m.serves(); down != m.down {
@@ -313,7 +317,8 @@ func (ctl *controller) publishDown() {
 	}
 }
 
-// release closes the keeper's connections. The servers keep their sockets, and the next keeper finds out whether they serve.
+// release closes the controller's connections. The nodes keep their sockets, and the next controller observes them
+// afresh.
 func (ctl *controller) release() {
 	for id := range ctl.members {
 		ctl.s.Observed.SetDown(id, false)

@@ -11,8 +11,8 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state/statetest"
 )
 
-// TestStaleDown: what a keeper knew of servers goes with it; the next one looks for itself.
-func TestStaleDown(t *testing.T) {
+// TestReleaseClearsObservations: a controller's observations are cleared when it stops.
+func TestReleaseClearsObservations(t *testing.T) {
 	s := statetest.New(t)
 	s.Observed.SetDown("solo", true)
 	(&controller{s: s, members: map[string]*member{"solo": {id: "solo", down: true}}}).release()

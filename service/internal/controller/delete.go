@@ -1,6 +1,6 @@
 //go:build linux
 
-// The end of nodes, and of whole caches.
+// Removing nodes and deleting caches.
 
 package controller
 
@@ -14,13 +14,13 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// removeDeparted ends the servers of nodes that the record has no more.
+// removeDeparted removes the servers of nodes that are no longer in the record.
 func (ctl *controller) removeDeparted(c *records.Cache) {
 	for id, m := range ctl.members {
 		if _, n := c.Find(id); n != nil {
 			continue
 		}
-		if ctl.s.HostLost(m.host) { // look has not noticed: it sees only the nodes on record
+		if ctl.s.HostLost(m.host) { // observe covers only the nodes in the record
 			m.hostLost = true
 			m.detach()
 		}
@@ -30,15 +30,15 @@ func (ctl *controller) removeDeparted(c *records.Cache) {
 	}
 }
 
-// remove ends a server for good, with its data.
+// remove kills a server and deletes its data. It reports whether that is complete.
 func (ctl *controller) remove(m *member) bool {
-	if m.dir != ctl.s.NodeDir(m.id) { // what has not reached its host
+	if m.dir != ctl.s.NodeDir(m.id) { // files that have not been delivered to its host
 		if err := os.RemoveAll(m.dir); err != nil {
 			ctl.failed("cannot remove the node's staged files", m.id, err)
 			return false
 		}
 	}
-	if m.hostLost { // it is done when the host is back
+	if m.hostLost { // completed when the host returns
 		m.needsWipe = true
 		return true
 	}
@@ -49,7 +49,7 @@ func (ctl *controller) remove(m *member) bool {
 	if m.process != nil {
 		return false
 	}
-	if err := m.machine.Remove(m.id); err != nil { // it ends a server too that nobody here has heard of yet
+	if err := m.machine.Remove(m.id); err != nil { // this also stops a server that has not been discovered yet
 		if !errors.Is(err, machine.ErrUnreachable) {
 			ctl.failed("cannot remove the node's directory", m.id, err)
 		}
@@ -60,7 +60,7 @@ func (ctl *controller) remove(m *member) bool {
 	return true
 }
 
-// deleteCache ends everything that belongs to the cache. false: something is left.
+// deleteCache removes the nodes, endpoints and record of the cache. It reports whether that is complete.
 func (ctl *controller) deleteCache(c *records.Cache) bool {
 	if c.FinalSnapshot != "" && !ctl.takeFinalSnapshot(c) {
 		return false
@@ -86,8 +86,8 @@ func (ctl *controller) deleteCache(c *records.Cache) bool {
 	})
 }
 
-// takeFinalSnapshot makes the final snapshot in the background, and keeps the servers running meanwhile: they may have crashed
-// since the request. true: it is done. If it fails, the cache is not deleted.
+// takeFinalSnapshot creates the final snapshot in the background, and keeps reconciling the nodes meanwhile, because
+// they may crash. It reports whether the snapshot is complete. If it fails, the cache is not deleted.
 func (ctl *controller) takeFinalSnapshot(c *records.Cache) bool {
 	r := ctl.s.Snapshots().Rows[c.FinalSnapshot]
 	if r == nil || r.Status == records.StatusAvailable {

@@ -12,8 +12,9 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state/statetest"
 )
 
-// TestRemovedBeforeItWasFound: a node is removed by a service that has only just begun to lead, and has not heard of the server yet. That ends too.
-func TestRemovedBeforeItWasFound(t *testing.T) {
+// TestRemoveUndiscoveredServer: a new leader removes a node whose server it has not discovered yet, and the server is
+// stopped too.
+func TestRemoveUndiscoveredServer(t *testing.T) {
 	s := statetest.New(t)
 	s.Local.Program = filepath.Join(t.TempDir(), "server")
 	const script = "#!/bin/sh\nfor word; do case $word in --pidfile=*) echo $$ >${word#*=};; esac; done\nexec sleep 1000\n"

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Groups in cluster mode: their nodes are a cluster, which decides by itself who is the primary of each shard.
+// The driver of groups in cluster mode, whose nodes elect their primaries themselves.
 
 package controller
 
@@ -24,7 +24,8 @@ func (clusterDriver) launchArgs(c *records.Cache, sh *records.Shard, n *records.
 	if n.ID == sh.Primary || c.Clustered(n) {
 		return nil
 	}
-	return []string{"--replicaof=" + sh.Node(sh.Primary).Address + " " + records.PortOf(c)} // it has yet to switch to cluster mode
+	// It has yet to switch to cluster mode.
+	return []string{"--replicaof=" + sh.Node(sh.Primary).Address + " " + records.PortOf(c)}
 }
 
 func (clusterDriver) switchover(ctl *controller, _ *records.Cache, sh *records.Shard, to *records.Node) {
@@ -36,7 +37,7 @@ func (clusterDriver) successor(*controller, *records.Cache, *records.Shard, *mem
 	return nil
 }
 
-// reconcileCluster takes the next steps with a group in cluster mode. done: nothing is left to be done.
+// reconcileCluster takes the next steps for a group in cluster mode, and reports whether none is left.
 func (ctl *controller) reconcileCluster(c *records.Cache) (done bool) {
 	done = true
 	for _, sh := range c.Shards {
@@ -45,7 +46,8 @@ func (ctl *controller) reconcileCluster(c *records.Cache) (done bool) {
 		}
 		if c.FailoverTest == sh.Primary && ctl.members[c.FailoverTest].process != nil {
 			ctl.killForTest(c, ctl.members[c.FailoverTest])
-			ctl.members[c.FailoverTest].retry = time.Now().Add(failoverTestDelay) // or it might be back before anybody has missed it
+			// Otherwise it could restart before the cluster detects the failure.
+			ctl.members[c.FailoverTest].retry = time.Now().Add(failoverTestDelay)
 			return false
 		}
 		for _, n := range sh.Nodes {
@@ -53,7 +55,8 @@ func (ctl *controller) reconcileCluster(c *records.Cache) (done bool) {
 			if m.discovered && m.process == nil {
 				ctl.start(c, sh, n)
 			}
-			comes := c.Formed && (m.info.Replica || time.Since(m.startedAt) > slowThreshold) // it was joining when the service was lost, or the node that was to take it in
+			// Its join was interrupted by the loss of the service or of another node.
+			comes := c.Formed && (m.info.Replica || time.Since(m.startedAt) > slowThreshold)
 			done = (m.hostLost || m.up() && (n.Joined || m.info.Writable || comes || !c.Clustered(n))) && done
 		}
 	}
@@ -95,15 +98,15 @@ func (ctl *controller) reconcileCluster(c *records.Cache) (done bool) {
 	return done
 }
 
-// failoverTestDelay is for how long a server that was killed to test a failover stays away if nobody takes its place.
+// failoverTestDelay delays the restart of a primary that TestFailover has killed, unless a replica is promoted earlier.
 const failoverTestDelay = 20 * time.Second
 
-// hasQuorum tells whether so many nodes vote that the cluster can decide after the loss of a host. A new one begins with a single voter.
+// hasQuorum reports whether the cluster has enough voters to survive the loss of a host. A new cluster starts with one.
 func (ctl *controller) hasQuorum(c *records.Cache) bool {
 	members := 0
 	for _, sh := range c.Shards {
 		for _, n := range sh.Nodes {
-			if ctl.members[n.ID].hostLost { // they find others by themselves, if there are any
+			if ctl.members[n.ID].hostLost { // the cluster replaces lost voters itself, if it can
 				return true
 			}
 			if n.Joined {
@@ -119,10 +122,10 @@ func (ctl *controller) hasQuorum(c *records.Cache) bool {
 	return false
 }
 
-// recordPrimary records who the cluster has made the primary of a shard.
+// recordPrimary records the primary that the cluster has elected for a shard, and reports whether the shard is healthy.
 func (ctl *controller) recordPrimary(c *records.Cache, sh *records.Shard) (done bool) {
 	done = true
-	there := 0 // replicas whose hosts are
+	there := 0 // nodes on reachable hosts
 	for _, n := range sh.Nodes {
 		if !ctl.members[n.ID].hostLost && c.Clustered(n) {
 			there++
@@ -149,7 +152,7 @@ func (ctl *controller) recordPrimary(c *records.Cache, sh *records.Shard) (done 
 		}
 		ctl.recovered(c, m)
 		if primary := ctl.members[sh.Primary]; n.ID != sh.Primary && !m.info.Replica && (!primary.up() || primary.info.Replica) {
-			if n.Leaving && m.isolated() { // it has left
+			if n.Leaving && m.isolated() { // it has left the cluster
 				continue
 			}
 			former := sh.Primary
@@ -163,9 +166,10 @@ func (ctl *controller) recordPrimary(c *records.Cache, sh *records.Shard) (done 
 	return done
 }
 
-// reshape has new nodes join the cluster, and then the slots shared anew, once the replicas of all shards could take over. done: nothing of that is left.
+// reshape adds new nodes, then rebalances the slots once every shard could fail over, then removes leaving nodes. It
+// reports whether nothing is left to do.
 func (ctl *controller) reshape(c *records.Cache, safe bool) (done bool) {
-	known := "" // a node that is part of it
+	known := "" // the flag that names a cluster member
 	for _, sh := range c.Shards {
 		for _, n := range sh.Nodes {
 			if n.Joined && !n.Leaving && ctl.members[n.ID].up() {
@@ -197,7 +201,8 @@ func (ctl *controller) reshape(c *records.Cache, safe bool) (done bool) {
 	return true
 }
 
-// rebalance has all shards that stay get as many slots. The others have none afterwards, and their replicas until then. Slots of a shard that nobody leads cannot move: it is waited for.
+// rebalance spreads the slots evenly over the remaining shards. Leaving shards keep their replicas until they have no
+// slots. It waits while a shard with slots has no writable primary.
 func (ctl *controller) rebalance(c *records.Cache, known string) {
 	if ctl.applied.record != c { // the servers may not have suspended eviction yet
 		return
@@ -206,7 +211,7 @@ func (ctl *controller) rebalance(c *records.Cache, known string) {
 	for _, sh := range c.Shards {
 		primary := sh.Node(sh.Primary)
 		if m := ctl.members[primary.ID]; m.hostLost && len(sh.Staying()) == 0 && isEmptyPrimary(lineAt(view, c.HostPort(primary.Address))) {
-			if sh.Slots != "" { // it gave them away just before its host was lost, and cannot say so
+			if sh.Slots != "" { // its slots were migrated just before its host was lost
 				ctl.change(func(c *records.Cache) { c.Shard(sh.ID).Slots = "" })
 				return
 			}
@@ -216,7 +221,7 @@ func (ctl *controller) rebalance(c *records.Cache, known string) {
 		if len(sh.Staying()) == 0 {
 			words = append(words, "--without="+c.HostPort(primary.Address))
 		}
-		for _, n := range sh.Nodes { // another one began in its place, and the cluster may not have missed it yet
+		for _, n := range sh.Nodes { // it has been replaced, but the cluster may not have detected its failure yet
 			if at := c.HostPort(n.Address); !n.Joined && ctl.members[n.ID].hostLost && isEmptyPrimary(lineAt(view, at)) {
 				words = append(words, "--without="+at)
 			}
@@ -257,7 +262,7 @@ func (ctl *controller) readSlots(c *records.Cache) {
 	})
 }
 
-// slots asks a server which ones it has. leads: it is the primary of a shard.
+// slots returns the slots of a server, and whether it is a primary.
 func (m *member) slots() (own string, leads bool) {
 	if m == nil || m.conn == nil {
 		return "", false
@@ -270,7 +275,8 @@ func (m *member) slots() (own string, leads bool) {
 	return ownSlots(text)
 }
 
-// isolated tells whether a server knows no other nodes; one that does not answer may have left them.
+// isolated reports whether a server knows no other nodes. One that does not respond may have left, and counts as
+// isolated.
 func (m *member) isolated() bool {
 	if m.conn == nil {
 		return true
@@ -283,7 +289,7 @@ func (m *member) isolated() bool {
 	return strings.Count(strings.TrimSpace(text), "\n") == 0
 }
 
-// ownSlots finds the slots of a primary in its reply to CLUSTER NODES. Behind them come those that are on their way, in brackets.
+// ownSlots returns the slots of a primary from its reply to CLUSTER NODES, without the migrating ones in brackets.
 func ownSlots(reply string) (slots string, leads bool) {
 	for line := range strings.Lines(reply) {
 		if words := strings.Fields(line); len(words) >= 8 && strings.HasPrefix(words[2], "myself,master") {
@@ -297,7 +303,7 @@ func ownSlots(reply string) (slots string, leads bool) {
 // slotProgressPeriod is how often the progress is recorded.
 const slotProgressPeriod = 2 * time.Second
 
-// watchSlots records where the slots are while they move.
+// watchSlots periodically records the slots of each shard during a migration.
 func (ctl *controller) watchSlots(c *records.Cache) {
 	if c.Unbalanced && time.Since(ctl.slotsReadAt) > slotProgressPeriod {
 		ctl.readSlots(c)

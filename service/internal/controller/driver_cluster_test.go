@@ -20,7 +20,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state/statetest"
 )
 
-// scriptedHost is a host with a server that describes itself and its cluster, and takes no reset.
+// scriptedHost is a host whose server has fixed replies to INFO and CLUSTER NODES, and rejects CLUSTER RESET.
 type scriptedHost struct {
 	removeOnlyHost
 	info  string // the reply to INFO
@@ -58,8 +58,9 @@ func (h *scriptedHost) Dial(string) (net.Conn, error) {
 	return ours, nil
 }
 
-// losing gives the keeper of a cluster of two shards with a replica each, whose first node is on a host that is lost. Node n has the address 127.0.0.n.
-func losing(t *testing.T, nodes string) (*records.Cache, *controller, *scriptedHost) {
+// clusterWithLostHost returns the controller of two shards with one replica each, whose first node is on a lost host. Node n has the
+// address 127.0.0.n.
+func clusterWithLostHost(t *testing.T, nodes string) (*records.Cache, *controller, *scriptedHost) {
 	t.Helper()
 	c, on := statetest.Sharded(1, 1), &scriptedHost{view: nodes, heard: make(chan string, 9)}
 	c.Formed = true
@@ -86,10 +87,11 @@ func losing(t *testing.T, nodes string) (*records.Cache, *controller, *scriptedH
 
 const ofTwoShards = "a 127.0.0.1:6379@1 %s - 0 0 1 connected%s\nb 127.0.0.2:6379@1 %s 0 0 1 connected%s\nc 127.0.0.3:6379@1 master - 0 0 1 connected 0-99\n"
 
-// TestJoinedWithoutRecord: a replica joined, and took over from a primary that was lost, before that was on record. It has the only data, and is never removed. One without slots begins anew.
+// TestJoinedWithoutRecord: a replica was promoted before its join was recorded. It has the only copy and is never
+// removed. One without slots is rebuilt.
 func TestJoinedWithoutRecord(t *testing.T) {
 	for slots, joined := range map[string]bool{" 100-16383": true, "": false} {
-		c, ctl, on := losing(t, fmt.Sprintf(ofTwoShards, "slave,fail", "", "myself,master -", slots))
+		c, ctl, on := clusterWithLostHost(t, fmt.Sprintf(ofTwoShards, "slave,fail", "", "myself,master -", slots))
 		n := c.Shards[0].Nodes[1]
 		n.Joined = false
 		for ctl.join(c, c.Shards[0], n, "--addr=127.0.0.3:6379"); ctl.job != nil; ctl.pollJob() {
@@ -101,10 +103,11 @@ func TestJoinedWithoutRecord(t *testing.T) {
 	}
 }
 
-// TestLostBesideAJoiningReplica: a new shard's primary is lost while its replica is between two clusters, and says nothing. That begins in its place.
-func TestLostBesideAJoiningReplica(t *testing.T) {
+// TestPrimaryLostWhileReplicaJoins: a new shard's primary is lost while its replica is joining and unresponsive. The
+// replica is rebuilt as the primary.
+func TestPrimaryLostWhileReplicaJoins(t *testing.T) {
 	for _, joined := range []bool{false, true} {
-		c, ctl, _ := losing(t, fmt.Sprintf(ofTwoShards, "master", "", "master -", ""))
+		c, ctl, _ := clusterWithLostHost(t, fmt.Sprintf(ofTwoShards, "master", "", "master -", ""))
 		n := c.Shards[0].Nodes[1]
 		n.Joined, n.Synced = joined, false
 		ctl.members[n.ID].info = machine.Info{}
@@ -114,9 +117,9 @@ func TestLostBesideAJoiningReplica(t *testing.T) {
 	}
 }
 
-// TestJobForALostHost: nobody waits for a node that cannot answer.
+// TestJobForALostHost: a job that needs a node on a lost host is canceled.
 func TestJobForALostHost(t *testing.T) {
-	c, ctl, _ := losing(t, "")
+	c, ctl, _ := clusterWithLostHost(t, "")
 	ctl.s.Options.Program = filepath.Join(t.TempDir(), "patient")
 	if err := os.WriteFile(ctl.s.Options.Program, []byte("#!/bin/sh\nexec sleep 1000\n"), 0o700); err != nil {
 		t.Fatal(err)
@@ -133,10 +136,10 @@ func TestJobForALostHost(t *testing.T) {
 	}
 }
 
-// TestLeftBehind: the others forget a lost node that is to leave, unless it has slots.
-func TestLeftBehind(t *testing.T) {
+// TestForgetLostNode: a leaving node on a lost host is forgotten, unless it has slots.
+func TestForgetLostNode(t *testing.T) {
 	for slots, want := range map[string]string{"": "CLUSTER FORGET a", " 100-16383": ""} {
-		c, ctl, on := losing(t, fmt.Sprintf(ofTwoShards, "master", slots, "slave a", ""))
+		c, ctl, on := clusterWithLostHost(t, fmt.Sprintf(ofTwoShards, "master", slots, "slave a", ""))
 		for _, n := range c.Shards[0].Nodes {
 			n.Leaving = true
 		}
@@ -158,31 +161,32 @@ func (lostControl) Leave(string) error { return machine.ErrUnreachable }
 
 func (lostControl) Close() {}
 
-// lostProcess cannot be ended, for the same reason.
+// lostProcess cannot be killed, because its host is unreachable.
 type lostProcess struct{ machine.Handle }
 
 func (lostProcess) Alive() bool { return true }
 
 func (lostProcess) Kill() {}
 
-// TestHostLostAfterANodeHasLeft: a node is off the record, and its host is lost before its server has been ended and has
-// given back its endpoints. The operation ends all the same.
+// TestHostLostAfterANodeHasLeft: a node has been removed from the record, and its host is lost before its server has
+// stopped and released its endpoints. The operation still completes.
 func TestHostLostAfterANodeHasLeft(t *testing.T) {
-	c, ctl, on := losing(t, "")
+	c, ctl, on := clusterWithLostHost(t, "")
 	fleet := statetest.NewFleet(t, statetest.TwoZones...)
 	fleet.Lose("2", 0)
 	ctl.s.Fleet = fleet
 	ctl.members["gone"] = &member{id: "gone", host: "2", machine: on, log: ctl.log, dir: ctl.s.NodeDir("gone"), process: &machine.Server{PID: 1, Handle: lostProcess{}},
 		control: lostControl{}, sockets: map[string]bool{"127.0.0.9:6379": true}}
 	if ctl.removeDeparted(c); !ctl.assignEndpoints(c) {
-		t.Error("the keeper waits for the lost host")
+		t.Error("the controller waits for the lost host")
 	}
 }
 
-// TestLostAfterItGaveItsSlotsAway: the primary of a shard that is to go is lost before it is on record that it has no slots.
-func TestLostAfterItGaveItsSlotsAway(t *testing.T) {
+// TestPrimaryLostAfterSlotMigration: the primary of a leaving shard is lost before the migration of its slots has been
+// recorded.
+func TestPrimaryLostAfterSlotMigration(t *testing.T) {
 	for slots, want := range map[string]string{"": "", " 100-16383": "100-16383"} {
-		c, ctl, _ := losing(t, fmt.Sprintf(ofTwoShards, "master,fail", slots, "slave a", ""))
+		c, ctl, _ := clusterWithLostHost(t, fmt.Sprintf(ofTwoShards, "master,fail", slots, "slave a", ""))
 		c.Unbalanced, c.Shards[0].Slots, ctl.applied.record = true, "100-16383", c
 		for _, n := range c.Shards[0].Nodes {
 			n.Leaving = true
@@ -193,14 +197,15 @@ func TestLostAfterItGaveItsSlotsAway(t *testing.T) {
 	}
 }
 
-// TestGhostsAreForgotten: a node that was rebuilt leaves its former self in the cluster. One with slots must stay.
-func TestGhostsAreForgotten(t *testing.T) {
+// TestStaleMembersAreForgotten: a rebuilt node leaves its former identity in the cluster. That is forgotten, unless it has
+// slots.
+func TestStaleMembersAreForgotten(t *testing.T) {
 	for ghost, want := range map[string]string{
 		"g :0@0 slave,fail,noaddr c 0 0 1 disconnected\n":          "CLUSTER FORGET g",
 		"g :0@0 master,fail,noaddr - 0 0 1 disconnected 100-199\n": "",
 	} {
-		c, ctl, on := losing(t, fmt.Sprintf(ofTwoShards, "master", "", "slave a", "")+ghost)
-		if none, told := ctl.forgetStaleMembers(c), on.told(); told != want || none != (want == "") {
+		c, ctl, on := clusterWithLostHost(t, fmt.Sprintf(ofTwoShards, "master", "", "slave a", "")+ghost)
+		if none, told := ctl.forgetStaleMembers(c), on.received(); told != want || none != (want == "") {
 			t.Errorf("%s: %t, told %q", ghost, none, told)
 		}
 	}

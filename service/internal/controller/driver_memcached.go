@@ -64,7 +64,7 @@ func (memcachedDriver) successor(*controller, *records.Cache, *records.Shard, *m
 	return nil
 }
 
-// saslSettings has the server require a login. A standby and the service log in with the cache's secret.
+// saslSettings requires clients to log in. Standbys and the service log in with the cache's secret.
 func saslSettings(c *records.Cache, all map[string]string) {
 	if c.SASLPassword != "" {
 		all["enable-sasl"], all["sasl-password-file"], all["protocol"] = "yes", datadir.UsersFile, "binary"
@@ -72,7 +72,7 @@ func saslSettings(c *records.Cache, all map[string]string) {
 	}
 }
 
-// saslUsers is the password file; "" without a token.
+// saslUsers returns the content of the password file, or "" without a token.
 func saslUsers(c *records.Cache) string {
 	if c.SASLPassword == "" {
 		return ""
@@ -80,7 +80,7 @@ func saslUsers(c *records.Cache) string {
 	return fmt.Sprintf("%s:%s\n%s:%s\n", machine.ServiceUser, c.Secret, rbac.DefaultUser, c.SASLPassword)
 }
 
-// draining tells that the primary has to let its clients go, since the node that is to take its place has all items.
+// draining reports whether the primary must release its endpoints because the target of a switchover is in sync.
 func (ctl *controller) draining(c *records.Cache, sh *records.Shard) bool {
 	w := c.Switchover
 	if w == nil || w.Shard != sh.ID || w.Node == sh.Primary {
@@ -90,7 +90,8 @@ func (ctl *controller) draining(c *records.Cache, sh *records.Shard) bool {
 	return m != nil && m.up() && m.info.InSync
 }
 
-// promoteStandby makes m the primary of a memcached without losing a change: nobody is connected to the former one any more, and m has the last of what it did.
+// promoteStandby completes a switchover without losing a write: it waits until the primary has no endpoints and m has
+// the same offset.
 func (ctl *controller) promoteStandby(c *records.Cache, sh *records.Shard, primary, m *member) {
 	if ctl.draining(c, sh) && primary.up() && len(primary.sockets) == 0 && m.info.Offset == primary.info.Offset {
 		ctl.promote(c, sh, m)

@@ -57,13 +57,13 @@ func (redisDriver) configure(s *state.State, c *records.Cache, n *records.Node, 
 	}
 	if c.Clustered(n) {
 		all["cluster-enabled"], all["cluster-allow-replica-migration"] = "yes", "no"
-		if n.Host != "" { // see forwards
+		if n.Host != "" { // see package proxy
 			all["cluster-machine"] = n.Host
 		}
 	} else if all["replica-announce-ip"] = n.Address; c.Compatible {
 		all["cluster-nodes"] = compatibleNodes(c)
 	}
-	if c.SnapshotRetention > 0 { // as far back the data can be restored as of any second
+	if c.SnapshotRetention > 0 { // the range of point-in-time restore
 		all["aof-history-seconds"] = strconv.Itoa(c.SnapshotRetention * 24 * 60 * 60)
 	}
 	if c.TLS {
@@ -79,7 +79,7 @@ func (redisDriver) users(s *state.State, c *records.Cache) string { return rende
 
 func (redisDriver) loadUsers(m *member) error { return m.command("ACL", "LOAD") }
 
-// userGroupRules are the lines of the access control list that a cache's user groups make.
+// userGroupRules returns the ACL lines for the user groups of a cache.
 func userGroupRules(s *state.State, c *records.Cache) (lines []string) {
 	allChannels, hasDefault := s.ParameterOf(c, parameters.ParameterNamed(c.Engine, parameters.PubsubDefault)) == "allchannels", false
 	for _, id := range c.Users {
@@ -99,13 +99,14 @@ func userGroupRules(s *state.State, c *records.Cache) (lines []string) {
 			lines, hasDefault = append(lines, fmt.Sprintf("user %s %s", u.Name, rule)), hasDefault || u.Name == rbac.DefaultUser
 		}
 	}
-	if !hasDefault { // a list without that user would let everybody in
+	if !hasDefault { // without this line, the default user would allow all clients
 		lines = append(lines, "user "+rbac.DefaultUser+" off")
 	}
 	return lines
 }
 
-// compatibleNodes are the nodes that clients in cluster mode are told of by a group that is not: those that have all data.
+// compatibleNodes returns the nodes that a group in compatible mode announces to cluster clients: the primary and its
+// in-sync replicas.
 func compatibleNodes(c *records.Cache) string {
 	var list []string
 	sh := c.Shards[0]
@@ -117,7 +118,7 @@ func compatibleNodes(c *records.Cache) string {
 	return strings.Join(list, " ")
 }
 
-// renderACL is the access control list of a redis.
+// renderACL returns the content of the ACL file.
 func renderACL(s *state.State, c *records.Cache) string {
 	lines := []string{fmt.Sprintf("user %s on >%s ~* &* +@all", machine.ServiceUser, c.Secret)}
 	if len(c.Users) > 0 {

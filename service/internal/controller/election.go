@@ -69,8 +69,8 @@ func (ctl *controller) rankAtStart(c *records.Cache, sh *records.Shard, n *recor
 	return n.Rank()
 }
 
-// failsOver reports whether a replica takes the place of a primary that has crashed. One that is to outlive its group
-// keeps its role.
+// failsOver reports whether a replica is promoted when the primary crashes. A primary that is retained after its
+// group's deletion is not replaced.
 func failsOver(c *records.Cache) bool {
 	return c.AutomaticFailover && c.Retained == "" || c.Kind().Standby
 }
@@ -123,7 +123,7 @@ func (ctl *controller) requiredRank(c *records.Cache, primary *member) records.R
 	}
 	established := !c.Fresh && !c.Cluster
 	switch {
-	case established && !c.Kind().Persistent: // it would come back empty, and empty its standby too
+	case established && !c.Kind().Persistent: // it would restart empty, and its standby would then sync to that
 		return records.RankEmpty
 	case established && givenUp:
 		return records.RankStale
@@ -135,8 +135,9 @@ func (ctl *controller) requiredRank(c *records.Cache, primary *member) records.R
 	return records.RankInSync
 }
 
-// candidate is the replica to promote, nil if the primary had better come back. Among those of the highest rank it has
-// the highest offset. A tie goes to one that is a primary already: the former one may have handed over before it exited.
+// candidate returns the replica to promote, or nil if the primary should be restarted. It has the highest offset within
+// the highest rank. A tie goes to a node that is already a primary, since a switchover may have completed before the
+// exit.
 func (ctl *controller) candidate(c *records.Cache, sh *records.Shard) (best *member) {
 	primary := ctl.members[sh.Primary]
 	top := ctl.requiredRank(c, primary)
@@ -163,8 +164,8 @@ func (ctl *controller) candidateIsLate(c *records.Cache, sh *records.Shard) bool
 	})
 }
 
-// startReplicas starts the replicas of a primary whose host is away, as after an outage of all hosts. more: one that may have
-// the most data is still starting.
+// startReplicas starts the replicas of a primary whose host is lost, as after an outage of all hosts. more is true
+// while a replica that may have the most data is still starting.
 func (ctl *controller) startReplicas(c *records.Cache, sh *records.Shard) (more bool) {
 	for _, n := range sh.Nodes {
 		m := ctl.members[n.ID]
@@ -187,8 +188,8 @@ func restartsFenced(c *records.Cache, sh *records.Shard) bool {
 	return slices.ContainsFunc(sh.Nodes, func(n *records.Node) bool { return n.ID != sh.Primary && n.Rank() > records.RankEmpty })
 }
 
-// mayUnfence compares a fenced primary with its replicas, and promotes one that has more. false: it has done so, or a
-// replica has yet to report its offset.
+// mayUnfence compares a fenced primary with its replicas, and promotes one that has more data. It returns false if it
+// has done so, or if a replica has yet to report its offset.
 func (ctl *controller) mayUnfence(c *records.Cache, sh *records.Shard, primary *member) bool {
 	var best *member
 	for _, n := range sh.Nodes {
@@ -198,7 +199,7 @@ func (ctl *controller) mayUnfence(c *records.Cache, sh *records.Shard, primary *
 			if primary.info.Offset == 0 && time.Since(m.lostSince) < ctl.s.Options.ReplaceAfter && !ctl.replicaAvailable(sh, primary) {
 				return false
 			}
-		case m.info.Loading, !m.info.Responding && m.failures <= 1: // one that hangs is killed, one that fails to start given up
+		case m.info.Loading, !m.info.Responding && m.failures <= 1: // bounded: a hung node is killed, and one that fails to start is skipped
 			return false
 		case m.eligible() && m.info.AheadOf(&primary.info, n.Synced) && (best == nil || m.info.Offset > best.info.Offset):
 			best = m

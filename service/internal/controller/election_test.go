@@ -14,8 +14,8 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state/statetest"
 )
 
-// trio is the keeper of a primary without a process and of two replicas in sync, at offsets 10 and 20.
-func trio(t *testing.T) (*controller, *records.Cache, *failingHost) {
+// threeNodes returns the controller of a primary without a process and two in-sync replicas at offsets 10 and 20.
+func threeNodes(t *testing.T) (*controller, *records.Cache, *failingHost) {
 	t.Helper()
 	c, on := statetest.Group(2), &failingHost{}
 	c.AutomaticFailover = true
@@ -32,7 +32,7 @@ func trio(t *testing.T) (*controller, *records.Cache, *failingHost) {
 	return ctl, c, on
 }
 
-func TestWhoReplacesThePrimary(t *testing.T) {
+func TestFailoverCandidate(t *testing.T) {
 	const restarted, nobody = "shop-001", ""
 	for name, test := range map[string]struct {
 		awayFor time.Duration
@@ -65,7 +65,7 @@ func TestWhoReplacesThePrimary(t *testing.T) {
 			c.Engine, primary.cleanExit = records.EngineMemcached, true
 		}, want: "shop-003"},
 	} {
-		ctl, c, on := trio(t)
+		ctl, c, on := threeNodes(t)
 		sh, primary := c.Shards[0], ctl.members["shop-001"]
 		primary.hostLost, primary.lostSince = test.awayFor > 0, time.Now().Add(-test.awayFor)
 		for _, n := range sh.Nodes[1:] {
@@ -74,7 +74,7 @@ func TestWhoReplacesThePrimary(t *testing.T) {
 		if test.change != nil {
 			test.change(c, primary, ctl.members["shop-003"])
 		}
-		if primary.hostLost { // promote asks whether the host is still silent
+		if primary.hostLost { // promote checks that the host is still lost
 			fleet := statetest.NewFleet(t, statetest.TwoZones...)
 			fleet.Lose("2", 0)
 			primary.host, ctl.s.Fleet = "2", fleet
@@ -107,7 +107,7 @@ func TestFencedPrimaryIsCompared(t *testing.T) {
 		"a replica is loading":          {machine.Info{Offset: 15, ReplID: "h"}, machine.Info{Responding: true, Loading: true}, waits},
 		"a replica is paused":           {machine.Info{Offset: 15, ReplID: "h"}, machine.Info{}, waits},
 	} {
-		ctl, c, _ := trio(t)
+		ctl, c, _ := threeNodes(t)
 		sh, primary := c.Shards[0], ctl.members["shop-001"]
 		sh.Nodes[2].Synced, sh.Nodes[2].Staleness = false, records.CopyRecent
 		primary.info, ctl.members["shop-003"].info = test.primary, test.third
@@ -123,9 +123,9 @@ func TestFencedPrimaryIsCompared(t *testing.T) {
 	}
 }
 
-func TestCopiesAgeWhileThePrimaryTakesWrites(t *testing.T) {
+func TestReplicasGoStaleWhileThePrimaryAcceptsWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ctl, _, _ := trio(t)
+		ctl, _, _ := threeNodes(t)
 		primary, m := ctl.members["shop-001"], ctl.members["shop-002"]
 		after := func(d time.Duration, want records.Rank) {
 			t.Helper()

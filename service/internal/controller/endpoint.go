@@ -1,6 +1,6 @@
 //go:build linux
 
-// Which servers of a cache accept at each of its endpoints.
+// Assigning the listening sockets of endpoints to nodes.
 
 package controller
 
@@ -34,7 +34,8 @@ func (ctl *controller) listeners(c *records.Cache) routes {
 	return wanted
 }
 
-// assignEndpoints gives the socket of each endpoint to the servers that are to accept there, and takes it from the others first. Clients that connect in between wait.
+// assignEndpoints takes each endpoint's socket from the nodes that must not have it, and then passes it to those that
+// must. Clients that connect in between wait in the backlog.
 func (ctl *controller) assignEndpoints(c *records.Cache) (done bool) {
 	wanted := ctl.listeners(c)
 	done = true

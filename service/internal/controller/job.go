@@ -1,6 +1,6 @@
 //go:build linux
 
-// Work that takes as long as there is data, beside the keeper of a cache.
+// Background jobs of a controller, for work whose duration depends on the dataset.
 
 package controller
 
@@ -13,16 +13,17 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
 
-// job is such a piece of work.
+// job is the one background job that a controller may have.
 type job struct {
 	startedAt time.Time
 	stop      context.CancelFunc
-	needs     []string // nodes without which it would wait in vain
+	needs     []string // nodes whose loss cancels the job
 	ended     <-chan error
 	then      func(err error)
 }
 
-// startJob runs work, which ends soon after its context. What is to come after it is done by the keeper itself: see works.
+// startJob runs work in the background. It must return soon after its context is canceled. pollJob calls then on the
+// controller's goroutine.
 func (ctl *controller) startJob(name string, work func(ctx context.Context) error, then func(err error)) {
 	ctx, stop := context.WithCancel(ctl.s.Ctx)
 	ended := make(chan error, 1)
@@ -38,10 +39,10 @@ func (ctl *controller) startJob(name string, work func(ctx context.Context) erro
 	})
 }
 
-// errInterrupted is what becomes of work that panics.
+// errInterrupted is the error of a job or a reconcile that has panicked.
 var errInterrupted = errors.New("interrupted by an internal error: see the service log")
 
-// pollJob tells that a job is not over.
+// pollJob handles the completion of the job, and reports whether there was one.
 func (ctl *controller) pollJob() bool {
 	if ctl.job == nil {
 		return false
@@ -59,7 +60,8 @@ func (ctl *controller) pollJob() bool {
 	return true
 }
 
-// cancelJob ends the job of a cache that is deleted: what it writes would meet the next cache of this name. true: none runs any more.
+// cancelJob cancels the job, so that it cannot write into a later cache with the same name. It reports whether the job
+// has stopped.
 func (ctl *controller) cancelJob() bool {
 	if ctl.job == nil {
 		return true
@@ -73,7 +75,8 @@ func (ctl *controller) cancelJob() bool {
 	return ctl.job == nil
 }
 
-// loadInitialData has a new cache get what it waits for before it is available, and records that it has. If it does not, the cache has failed. calm: nothing is to be done about it any more.
+// loadInitialData runs work as a job and then applies done to the record. If work fails, so does the creation of the
+// cache, and only then is the result settled.
 func (ctl *controller) loadInitialData(c *records.Cache, what string, work func(ctx context.Context) error, done func(c *records.Cache)) (settled bool) {
 	if ctl.pollJob() {
 		return false
@@ -83,7 +86,7 @@ func (ctl *controller) loadInitialData(c *records.Cache, what string, work func(
 	}
 	ctl.startJob("data of "+c.ID, work, func(err error) {
 		if err != nil && ctl.s.Ctx.Err() != nil {
-			return // the next service begins anew
+			return // the next service starts over
 		}
 		if err != nil {
 			ctl.log.Error("cannot load the data of a new cache", "what", what, "error", err)

@@ -1,6 +1,6 @@
 //go:build linux
 
-// member: a node and its server, as the keeper of a cache has them.
+// member: the observed state of one node and its server.
 
 package controller
 
@@ -20,87 +20,87 @@ import (
 )
 
 const (
-	hangTimeout  = 15 * time.Second // after which a server that has answered before counts as hung, and is killed
+	hangTimeout  = 15 * time.Second // a server that has responded before is killed after this long without a reply
 	startTimeout = time.Minute      // the same for one that never has
 	// hungMisses keeps a pause of the service, or of the whole machine, from looking like a server that hangs.
 	hungMisses = 3
 )
 
-// member belongs to its keeper's goroutine, and to look while that waits for it.
+// member is used by its controller's goroutine, and by one goroutine of observe while the controller waits for it.
 type member struct {
 	id        string
-	host      string // where the server runs; "": on the only one
+	host      string // "" in a single-host service
 	machine   machine.Machine
-	dir       string // where its files are written
+	dir       string // the staging directory for its files
 	log       hclog.Logger
-	trigger   func()          // has the keeper look at once
-	ctx       context.Context // the service's: afterwards another one decides
-	needsWipe bool            // it is new: what runs under its name is a leftover
+	trigger   func()          // requests a reconcile
+	ctx       context.Context // canceled when the service stops; no command is sent afterwards
+	needsWipe bool            // the node is new, so a server under its name is a leftover
 
-	hostLost        bool      // its host has been silent for so long that the server takes no writes any more
+	hostLost        bool      // the lease of its host has expired, so it accepts no writes
 	lostSince       time.Time // since when
-	hostReturned    bool      // it has just come back
-	lossReported    bool      // callers were told that it is away
-	discovered      bool      // it is known whether a process ran before the service started
-	discoveryFailed bool      // that this cannot be told has been logged
+	hostReturned    bool      // its host has just become reachable again
+	lossReported    bool      // the event about its lost host has been emitted
+	discovered      bool      // it is known whether a process is running
+	discoveryFailed bool      // the failure to find that out has been logged
 	process         *machine.Server
 	startedAt       time.Time // when the process was started or found
-	lastReply       time.Time // when it last answered
-	misses          int       // requests in a row that it has not answered
-	exited          time.Time // when the process was found gone
+	lastReply       time.Time
+	misses          int       // consecutive failed polls
+	exited          time.Time // when the exit was detected
 	stopping        bool      // it was asked to shut down
 	cleanExit       bool      // the last process shut down instead of crashing
 
 	outageReported bool // see reportOutage
 	restoreChecked bool // see restoreFits
 
-	recovering bool   // it has ended, and is to come back
-	failures   int    // starts since it last worked
-	exitReason string // the last process ended, or why there was none
+	recovering bool   // it has exited, and is not healthy again yet
+	failures   int    // starts since it was last up
+	exitReason string // how the last process exited, or why it did not start
 	retry      time.Time
 
 	control      machine.SocketControl
-	sockets      map[string]bool // addresses whose sockets it has
+	sockets      map[string]bool // the endpoint addresses that it listens on
 	conn         *machine.Conn
-	settings     string // what the files say that it has read, or is to read
+	settings     string // the content of the files that it has loaded or is to load
 	users        string
-	loads        int64             // how often it had read them when it was last asked to read them again; 0: it has, or cannot say
-	reloadSentAt time.Time         // when that was
-	cert         *x509.Certificate // nil: it has none
+	loads        int64 // its config_loads when a reload was requested; 0 if none is outstanding
+	reloadSentAt time.Time
+	cert         *x509.Certificate // nil if it has none
 
 	info              machine.Info
-	down              bool      // it does not serve, which Service.down has
-	disconnectedSince time.Time // since when it has no link to its primary, though that is there
+	down              bool      // as published in State.Observed
+	disconnectedSince time.Time // since when it has had no link to a running primary
 }
 
-// up tells that the server takes commands.
+// up reports whether the server accepts commands.
 func (m *member) up() bool { return m.info.Responding && !m.info.Loading }
 
-// serves tells that the server works, as far as is known: one may be late with an answer.
+// serves reports whether the server is up, or was recently and is only slow to respond.
 func (m *member) serves() bool {
 	return m.up() || !m.hostLost && m.process != nil && !m.lastReply.IsZero() && !m.info.Loading && time.Since(m.lastReply) < unresponsiveAfter
 }
 
-// unresponsiveAfter is how long a server may take to answer before it counts as one that does not serve.
+// unresponsiveAfter is how long a server may go without a reply before it is reported as out of service.
 const unresponsiveAfter = 5 * time.Second
 
-// observe brings m up to date. The first time it may find a process that was started before the service was. silent: its host has no part in the service at the moment.
-// late: it may soon have none, and is not asked.
-func (m *member) observe(c *records.Cache, silent, late bool) {
+// observe updates m, and adopts a running process that an earlier service has started. lost means that the lease of
+// its host has expired. late means that the host has missed heartbeats, and is not polled.
+func (m *member) observe(c *records.Cache, lost, late bool) {
 	m.info = machine.Info{}
-	if silent != m.hostLost {
-		if m.hostLost = silent; silent {
+	if lost != m.hostLost {
+		if m.hostLost = lost; lost {
 			m.lostSince = time.Now()
 			m.log.Warn("the node's host is unreachable")
 			m.detach()
 		}
 		m.outageReported = false
-		m.hostReturned, m.discovered = !silent, silent // when the host is back, the server may be there too
+		m.hostReturned, m.discovered = !lost, lost // the server may have survived the outage
 	}
 	if m.hostLost || late {
 		return
 	}
-	if m.needsWipe { // a cache of this name may have been deleted while the host was away
+	if m.needsWipe { // a cache with this name may have been deleted while the host was lost
 		if err := m.machine.Remove(m.id); err != nil {
 			m.log.Warn("cannot clear the directory for a new node: retrying", "error", err)
 			return
@@ -150,7 +150,7 @@ func (m *member) noteExit() {
 	m.cleanExit = errors.Is(err, os.ErrNotExist)
 }
 
-// update has the server say how it is now.
+// update polls the server and records the outcome.
 func (m *member) update(c *records.Cache) {
 	m.info = machine.Info{}
 	if err := m.poll(c); err != nil {
@@ -176,11 +176,11 @@ func (m *member) attach(p *machine.Server) {
 	})
 }
 
-// openControl finds out where the server listens.
+// openControl connects to the server's control socket and reads the addresses that it listens on.
 func (m *member) openControl() {
 	d, has, err := m.machine.Control(m.id)
 	if err != nil {
-		m.log.Debug("the server has not reported its listeners", "error", err) // it is only starting
+		m.log.Debug("the server has not reported its listeners", "error", err) // it is still starting
 		return
 	}
 	m.control, m.sockets = d, map[string]bool{}
@@ -189,7 +189,8 @@ func (m *member) openControl() {
 	}
 }
 
-// detach forgets what belonged to a process that has ended. One that could not be ended, since its host does not answer, stays.
+// detach clears the state of a process that has exited or whose host is lost. It does nothing if the process could not
+// be killed.
 func (m *member) detach() {
 	if m.process.Alive() && !m.hostLost {
 		return
@@ -211,7 +212,7 @@ func (m *member) disconnect() {
 	}
 }
 
-// hung tells that the process is there and does not work.
+// hung reports whether the process exists but has stopped responding.
 func (m *member) hung() bool {
 	if m.process == nil || m.info.Responding {
 		return false
@@ -222,7 +223,7 @@ func (m *member) hung() bool {
 	return time.Since(m.lastReply) > hangTimeout && m.misses >= hungMisses
 }
 
-// poll has the server tell of itself.
+// poll reads the server's INFO, connecting first if necessary.
 func (m *member) poll(c *records.Cache) (err error) {
 	if m.conn == nil {
 		if m.conn, err = machine.Connect(m.machine, c, m.id, machine.PollTimeout); err != nil {
@@ -233,7 +234,7 @@ func (m *member) poll(c *records.Cache) (err error) {
 	return err
 }
 
-// command has the server do something that it does at once.
+// command sends a command that completes immediately.
 func (m *member) command(words ...string) error {
 	if m.conn == nil {
 		return errors.New("the server does not respond")

@@ -1,6 +1,6 @@
 //go:build linux
 
-// What is left on hosts of nodes that are gone, and of hosts that are.
+// Cleaning up orphaned nodes and lost hosts.
 
 package controller
 
@@ -14,11 +14,11 @@ import (
 
 const orphanScanPeriod = 2 * time.Second
 
-// collectOrphans ends, on all hosts, what belongs to no node there any more.
+// collectOrphans periodically quarantines the node directories that are not assigned to their host.
 func collectOrphans(s *state.State) {
 	t := time.NewTicker(orphanScanPeriod)
 	defer t.Stop()
-	before := map[string]bool{} // a node may just be coming or going
+	before := map[string]bool{} // a node must be orphaned in two scans: it may be in transition
 	for {
 		select {
 		case <-t.C:
@@ -44,7 +44,7 @@ func collectOrphans(s *state.State) {
 				if !hasNode(s, id, node) && !adoptNode(s, id, node) {
 					if key := id + " " + node; !before[key] {
 						astray[key] = true
-					} else if err := s.MachineOf(id).Quarantine(node); err != nil { // also one that was replaced: it may have writes that no other has
+					} else if err := s.MachineOf(id).Quarantine(node); err != nil { // not deleted: a replaced primary may have writes that no other node has
 						s.Log.Error("cannot remove the leftover files of a node", "node", node, "host", id, "error", err)
 					}
 				}
@@ -54,7 +54,7 @@ func collectOrphans(s *state.State) {
 	}
 }
 
-// hasNode tells whether a node is on record for a host.
+// hasNode reports whether a node is assigned to a host.
 func hasNode(s *state.State, host, node string) bool {
 	for _, c := range s.Caches() {
 		if _, n := c.Find(node); n != nil {
@@ -87,8 +87,8 @@ func forgetHosts(s *state.State) {
 	}
 }
 
-// adoptNode gives a host a node whose directory it has, if the node is on record under a former ID of that host: its Raft
-// log was removed, and it has joined again. true: the node is that host's now.
+// adoptNode reassigns a node that is recorded under a former ID of its host, which has lost its Raft log and rejoined.
+// It reports whether the host keeps the node.
 func adoptNode(s *state.State, host, id string) bool {
 	for _, c := range s.Caches() {
 		_, n := c.Find(id)
@@ -99,7 +99,7 @@ func adoptNode(s *state.State, host, id string) bool {
 		if was == nil || is == nil || was.Address != is.Address {
 			return false
 		}
-		if !s.HostLost(n.Host) { // it will be in a moment
+		if !s.HostLost(n.Host) { // the former ID's lease is about to expire
 			return true
 		}
 		_, err := s.ChangeCache(c.Group, c.ID, func(c *records.Cache) error {

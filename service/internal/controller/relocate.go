@@ -12,7 +12,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// needsLease tells whether the primaries of a cache need a lease: another host may have a replica take over.
+// needsLease reports whether a replica on another host could be promoted, so that the cache's primaries need a lease.
 func needsLease(s *state.State, c *records.Cache) bool {
 	if s.Fleet == nil || c.Kind().Standby && !c.Fenceable || c.Kind().Consensus {
 		return false
@@ -25,7 +25,8 @@ func needsLease(s *state.State, c *records.Cache) bool {
 	return false
 }
 
-// relocate moves one node to another host: if its own has been away for too long, or has two nodes of a shard, as when it was the only one.
+// relocate moves at most one node to another host: if its host has been lost for too long, or has another node of the
+// same shard.
 func (ctl *controller) relocate(c *records.Cache, settled bool) {
 	if !ctl.s.MultiHost() {
 		return
@@ -45,7 +46,7 @@ func (ctl *controller) relocate(c *records.Cache, settled bool) {
 	}
 }
 
-// move gives a node another host, where it gets its data anew. false: none has room.
+// move assigns a node to another host, where it does a full sync. It returns false if no host has capacity.
 func (ctl *controller) move(c *records.Cache, sh *records.Shard, n *records.Node) bool {
 	s := ctl.s.Pin()
 	to := s.HostFor(c, sh, n.Zone, s.AllocatedMemory())

@@ -1,7 +1,7 @@
 //go:build linux
 
-// What a new cache begins with: a snapshot, files from elsewhere, or a group as of an earlier moment. It stays on record until the cache is available, so that the work can begin again
-// on another host.
+// The initial data of a new cache: a snapshot, RDB files, a point in time or another cache. The source stays in the
+// record until the cache is available, so that another host can start over.
 
 package controller
 
@@ -20,10 +20,11 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// readyToStart sees to it that a new cache has all that it needs for its first start. It begins again with what was lost with a host: the prepared data, or a primary.
+// readyToStart reports whether the initial data is available on this host. It stages the data again if that was lost
+// with another host.
 func (ctl *controller) readyToStart(c *records.Cache) bool {
 	switch {
-	case c.FromSnapshot != "" && c.StagedData == "" && !backups.HasSnapshot(ctl.s, c.FromSnapshot): // another host has it: see mirror
+	case c.FromSnapshot != "" && c.StagedData == "" && !backups.HasSnapshot(ctl.s, c.FromSnapshot): // it has yet to be mirrored from another host
 		if !ctl.snapshotWaitReported && time.Since(ctl.pace.busySince) > slowThreshold && !ctl.pace.busySince.IsZero() {
 			ctl.snapshotWaitReported = true
 			ctl.s.Event(c, "%s is waiting for a host that has snapshot %s", c.Title(), c.FromSnapshot)
@@ -36,7 +37,7 @@ func (ctl *controller) readyToStart(c *records.Cache) bool {
 	return true
 }
 
-// lacksData tells that data was prepared on another host, and not all shards have theirs.
+// lacksData reports whether a shard still needs staged data that this host does not have.
 func (ctl *controller) lacksData(c *records.Cache) bool {
 	return slices.ContainsFunc(c.Shards, func(sh *records.Shard) bool {
 		m := ctl.members[sh.Primary]
@@ -44,7 +45,7 @@ func (ctl *controller) lacksData(c *records.Cache) bool {
 	})
 }
 
-// restage has the data prepared on this host, and removes what nodes have got of it that have not begun.
+// restage removes partial data from the nodes that have not started, and requests that the data be staged on this host.
 func (ctl *controller) restage(c *records.Cache) {
 	for _, m := range ctl.members {
 		if m.settings == "" && !ctl.remove(m) {
@@ -55,10 +56,12 @@ func (ctl *controller) restage(c *records.Cache) {
 	ctl.change(func(c *records.Cache) { c.Rewrite, c.StagedData, c.Status = true, "", records.StatusCreating })
 }
 
-// replaceLost gives the role of a new shard's primary whose host is silent to another node, or has it begin on another host. true: something has changed.
+// replaceLost replaces the lost primary of a new shard with another node, or moves it to another host. It reports
+// whether it has acted.
 func (ctl *controller) replaceLost(c *records.Cache) bool {
 	for _, sh := range c.Shards {
-		if !ctl.members[sh.Primary].hostLost || ctl.candidate(c, sh) != nil || sh.Node(sh.Primary).Joined && !ctl.empty(c, sh) { // then the nodes of the cluster decide
+		// The cluster handles the failover.
+		if !ctl.members[sh.Primary].hostLost || ctl.candidate(c, sh) != nil || sh.Node(sh.Primary).Joined && !ctl.empty(c, sh) {
 			continue
 		}
 		at := slices.IndexFunc(sh.Nodes, func(n *records.Node) bool { return !ctl.members[n.ID].hostLost })
@@ -84,7 +87,8 @@ func (ctl *controller) replaceLost(c *records.Cache) bool {
 	return false
 }
 
-// placeData puts what a new cache begins with into the directory of a primary. Its settings are written afterwards: a node that has them has its data.
+// placeData puts the initial data into a primary's directory. The settings are written afterwards, so a node that has
+// settings has its data.
 func (ctl *controller) placeData(c *records.Cache, sh *records.Shard, m *member) error {
 	if m.id != sh.Primary || m.settings != "" {
 		return nil
@@ -104,8 +108,8 @@ func (ctl *controller) placeData(c *records.Cache, sh *records.Shard, m *member)
 	return datadir.MoveFiles(c.DataOf(sh), m.dir)
 }
 
-// restoreFits watches the primaries of a new cache while they load their data, and fails the cache if that exceeds
-// maxmemory. The size of a file says too little about the memory that it takes. false: the pass must not go on.
+// restoreFits watches the primaries of a new cache while they load, and fails the cache if the data exceeds maxmemory.
+// File size is a poor predictor of memory usage. It returns false if the reconcile must stop.
 func (ctl *controller) restoreFits(c *records.Cache) bool {
 	if !c.Fresh || c.FromSnapshot == "" && c.StagedData == "" {
 		return true
@@ -133,7 +137,7 @@ func (ctl *controller) restoreFits(c *records.Cache) bool {
 	return true
 }
 
-// reject fails a new cache for good. Its servers are removed, so that no client finds a part of the data.
+// reject fails a new cache permanently. Its servers are removed, so that no client sees partial data.
 func (ctl *controller) reject(c *records.Cache, why string) {
 	if ctl.changeIf(func(_ *state.State, now *records.Cache) bool { return now.Status != records.StatusDeleting }, func(c *records.Cache) { c.Status, c.Rejected = records.StatusFailed, true }) != nil {
 		ctl.log.Error("cannot restore the cache", "reason", why)
@@ -141,7 +145,7 @@ func (ctl *controller) reject(c *records.Cache, why string) {
 	}
 }
 
-// stopRejected removes the servers and endpoints of a rejected cache. true: none is left.
+// stopRejected removes the servers and endpoints of a rejected cache, and reports whether that is complete.
 func (ctl *controller) stopRejected(c *records.Cache) bool {
 	if ctl.stopped {
 		return true
@@ -159,7 +163,7 @@ func (ctl *controller) stopRejected(c *records.Cache) bool {
 	return true
 }
 
-// rewrite gets the data of a new cache, before its first server starts. calm: nothing is to be done about it any more.
+// rewrite stages the initial data of a new cache before its first server starts.
 func (ctl *controller) rewrite(c *records.Cache) (settled bool) {
 	dir, what := backups.StagingDir(ctl.s, c), "snapshot "+c.FromSnapshot
 	switch {
@@ -171,7 +175,7 @@ func (ctl *controller) rewrite(c *records.Cache) (settled bool) {
 	return ctl.loadInitialData(c, what, func(ctx context.Context) error { return backups.StageData(ctx, ctl.s, c, dir) }, func(c *records.Cache) { c.Rewrite, c.StagedData, c.StagedOn = false, dir, ctl.s.HostID() })
 }
 
-// copyFromCache has a new cache get its strings. calm: nothing is to be done about it any more.
+// copyFromCache copies the strings of the source cache into a new one.
 func (ctl *controller) copyFromCache(c *records.Cache) (settled bool) {
 	primary := c.Shards[0].Primary
 	return ctl.loadInitialData(c, "the keys of "+c.FromCache.ID, func(ctx context.Context) error { return backups.CopyStrings(ctx, ctl.s, c) }, func(c *records.Cache) { c.FromCache.Copied = c.Shards[0].Primary == primary })

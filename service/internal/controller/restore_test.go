@@ -26,8 +26,8 @@ func (r *removeOnlyHost) Remove(node string) error {
 	return nil
 }
 
-// TestPreparedAgain: data that another host had prepared is made again for nodes that have not begun, unless all of them have.
-func TestPreparedAgain(t *testing.T) {
+// TestRestage: data that another host had staged is staged again, unless all nodes have started.
+func TestRestage(t *testing.T) {
 	for _, begun := range []bool{false, true} {
 		s := statetest.New(t, &records.Cache{ID: "new", Group: true, Shards: []*records.Shard{{ID: "0001", Primary: "new-001", Nodes: []*records.Node{{ID: "new-001"}}}}, CacheSpec: records.CacheSpec{Engine: records.EngineRedis}, CacheStatus: records.CacheStatus{Fresh: true, StagedData: "/elsewhere", StagedOn: "another"}, Operations: records.Operations{FromFiles: []string{"/old.rdb"}}})
 		c, on := s.Groups().Rows["new"], &removeOnlyHost{}
@@ -45,8 +45,9 @@ func TestPreparedAgain(t *testing.T) {
 	}
 }
 
-// TestLostBeforeItWasReady: a new cache whose primary's host is lost goes on with the replica that has all data, and begins anew on the hosts that are left if there is none.
-func TestLostBeforeItWasReady(t *testing.T) {
+// TestHostLostDuringCreation: when a new primary's host is lost, an in-sync replica is promoted. Without one, the cache
+// starts over on the remaining hosts.
+func TestHostLostDuringCreation(t *testing.T) {
 	for _, test := range []struct {
 		nodes  int
 		synced bool
@@ -72,8 +73,9 @@ func TestLostBeforeItWasReady(t *testing.T) {
 	}
 }
 
-// TestLostWithANewCluster: when the host of a new cluster's primary is lost before a replica could take over, the servers begin anew. Nobody waits for that host.
-func TestLostWithANewCluster(t *testing.T) {
+// TestHostLostDuringClusterFormation: when a new cluster loses a primary's host before a replica could be promoted, it is reset
+// without waiting for that host.
+func TestHostLostDuringClusterFormation(t *testing.T) {
 	for _, tookOver := range []bool{false, true} {
 		c := &records.Cache{ID: "new", Group: true, Shards: []*records.Shard{{ID: "0001", Primary: "new-1", Nodes: []*records.Node{{ID: "new-1", NodeStatus: records.NodeStatus{Joined: true}}, {ID: "new-2", NodeStatus: records.NodeStatus{Joined: true}}}}}, CacheSpec: records.CacheSpec{Cluster: true, Engine: records.EngineRedis}, CacheStatus: records.CacheStatus{Fresh: true, Formed: true}}
 		s, on := statetest.New(t, c), &removeOnlyHost{}
@@ -89,8 +91,8 @@ func TestLostWithANewCluster(t *testing.T) {
 	}
 }
 
-// TestHalfJoined: a node that was becoming a replica in a cluster when the service was lost goes on with that.
-func TestHalfJoined(t *testing.T) {
+// TestInterruptedJoin: a join that a crash of the service has interrupted is resumed.
+func TestInterruptedJoin(t *testing.T) {
 	c := statetest.Sharded(1)
 	c.Formed, c.Shards[0].Nodes[1].Joined = true, false
 	s, on := statetest.New(t, c), &removeOnlyHost{}
@@ -103,8 +105,8 @@ func TestHalfJoined(t *testing.T) {
 	}
 }
 
-// TestFaultWhileItGetsData: work that panics has an end for the cache too.
-func TestFaultWhileItGetsData(t *testing.T) {
+// TestPanicWhileLoadingData: a panic while loading data fails the creation.
+func TestPanicWhileLoadingData(t *testing.T) {
 	s := statetest.New(t, &records.Cache{ID: "new", Group: true})
 	c, err := s.Groups().Change("new", func(c *records.Cache) error {
 		c.Status = records.StatusCreating
@@ -120,8 +122,9 @@ func TestFaultWhileItGetsData(t *testing.T) {
 	}
 }
 
-// TestDeletedWhileItGetsData: nothing is written any more for a cache that is gone. The next one of its name has its data at the same place.
-func TestDeletedWhileItGetsData(t *testing.T) {
+// TestDeleteWhileLoadingData: deletion waits for the job, because a later cache with this name stages its data in the
+// same directory.
+func TestDeleteWhileLoadingData(t *testing.T) {
 	s := statetest.New(t, &records.Cache{ID: "new", Group: true})
 	c := &records.Cache{ID: "new", Group: true, CacheStatus: records.CacheStatus{Status: records.StatusCreating}}
 	ctl, ended := newController(s, c), false
@@ -138,7 +141,7 @@ func TestDeletedWhileItGetsData(t *testing.T) {
 	}
 }
 
-// staleHost is a host that was away while a cache was deleted, and has its node still.
+// staleHost has missed the deletion of a cache and still runs its node.
 type staleHost struct {
 	machine.Machine
 	dropped string
@@ -158,7 +161,7 @@ func (h *staleHost) Find(string) (*machine.Server, error) {
 
 func (h *staleHost) Read(string, string) ([]byte, error) { return nil, os.ErrNotExist }
 
-// TestNameOfADeletedCache: a new cache does not take up the server of another one that had its name.
+// TestNameOfADeletedCache: a new cache does not adopt the server of a deleted one with the same name.
 func TestNameOfADeletedCache(t *testing.T) {
 	s, on := statetest.New(t), &staleHost{}
 	m := &member{id: "new-001", machine: on, log: s.Log, needsWipe: true}

@@ -16,19 +16,19 @@ import (
 )
 
 const (
-	stallLimit = 10 * time.Minute // without a step, while no data is being loaded or copied
+	stallLimit = 10 * time.Minute // without progress, while no data is being loaded or copied
 
-	longJob = time.Minute // a job that has run for so long is moving data, not failing again and again
+	longJob = time.Minute // a job that has run this long is moving data, not failing repeatedly
 )
 
-// stallWatch watches the operation that a cache is in. It is not on record: a new keeper starts counting anew.
+// stallWatch tracks the progress of the current operation. It is not stored, so a new controller restarts the timers.
 type stallWatch struct {
-	state   string    // see steps
+	state   string    // see progressKey
 	stepped time.Time // when state last changed
 	active  time.Time // when it last changed, or data was being transferred
 }
 
-// progressKey is a text that changes with each step of an operation.
+// progressKey returns a string that changes with each step of an operation.
 func progressKey(c *records.Cache) string {
 	var b strings.Builder
 	fmt.Fprint(&b, c.Status, c.Switchover, len(c.Reboot), c.Rewrite, c.Formed, c.Unbalanced, c.RollingBack, c.Enabling, c.Cluster, c.Migration, c.Changes)
@@ -41,7 +41,7 @@ func progressKey(c *records.Cache) string {
 	return b.String()
 }
 
-// watchProgress ends an operation that has stalled.
+// watchProgress rolls back an operation that has stalled.
 func (ctl *controller) watchProgress(c *records.Cache) {
 	now, p := time.Now(), &ctl.progress
 	if c == nil || c.Status != records.StatusCreating && c.Status != records.StatusModifying {
@@ -184,7 +184,7 @@ func rollBackRecord(c *records.Cache, unfinished []string) string {
 	return outcome
 }
 
-// dropUnfinished forgets nodes. A primary goes only with its whole shard.
+// dropUnfinished removes nodes from the record. A primary is removed only with its whole shard.
 func dropUnfinished(c *records.Cache, ids []string) {
 	for _, id := range ids {
 		sh, _ := c.Find(id)

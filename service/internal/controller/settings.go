@@ -1,6 +1,6 @@
 //go:build linux
 
-// The files from which a node's server has its settings and its users.
+// Rendering the settings and users files of nodes, and delivering changes to running servers.
 
 package controller
 
@@ -22,7 +22,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// nodeSettings is what the server of a node is started with. What it is told on the command line besides, replicaof, is not the same for all of its life.
+// nodeSettings returns the settings of a node. Its role is not among them, because it changes; see driver.launchArgs.
 func nodeSettings(s *state.State, c *records.Cache, n *records.Node) map[string]string {
 	all := map[string]string{
 		"bind": n.Address, "port": records.PortOf(c), "unixsocket": datadir.ServerSocket, "unixsocketperm": "700", "sockets-from": datadir.ControlSocket, "logfile": "log", "dir": s.NodeDir(n.ID),
@@ -69,11 +69,11 @@ func renderFiles(s *state.State, c *records.Cache, n *records.Node) (settings, u
 	s = s.Pin()
 	all := nodeSettings(s, c, n)
 	s.TranslatePaths(n, all)
-	text, err := yaml.Marshal(all) // in the order of the names
+	text, err := yaml.Marshal(all) // sorted by name
 	return string(text), driverOf(c).users(s, c), err
 }
 
-// certify gives the node a certificate that is good for all addresses of its cache.
+// certify issues the node a certificate for all addresses of its cache.
 func (m *member) certify(by *ca.Authority, c *records.Cache) error {
 	if _, err := by.Issue(m.dir, c.Addresses()...); err != nil {
 		return err
@@ -83,12 +83,12 @@ func (m *member) certify(by *ca.Authority, c *records.Cache) error {
 	return err
 }
 
-// needsCertificate reports whether the node's certificate is about to expire, or is of a former authority.
+// needsCertificate reports whether the node's certificate is about to expire, or is from a former CA.
 func (m *member) needsCertificate(by *ca.Authority) bool {
 	return m.cert != nil && (by.ShouldRenew(m.cert.NotAfter) || by.Superseded(m.cert))
 }
 
-// readSettings finds out what a server that runs already was told.
+// readSettings reads the files of a server that is already running.
 func (m *member) readSettings() {
 	settings, _ := m.machine.Read(m.id, datadir.SettingsFile)
 	users, _ := m.machine.Read(m.id, datadir.UsersFile)
@@ -96,13 +96,13 @@ func (m *member) readSettings() {
 	m.settings, m.users, m.cert = string(settings), string(users), ca.FirstCertificate(cert)
 }
 
-// configRevision says from which records the settings were made that a keeper's servers have.
+// configRevision identifies the records from which settings were rendered.
 type configRevision struct {
 	record        *records.Cache
-	configVersion int // Service.shared
+	configVersion int // see View.ConfigVersion
 }
 
-// syncSettings tells the servers what has changed in their settings and users. done: all of them know.
+// syncSettings delivers changed settings and users to the servers, and reports whether all have loaded them.
 func (ctl *controller) syncSettings(c *records.Cache) (done bool) {
 	now := configRevision{c, ctl.s.ConfigVersion()}
 	if ctl.applied == now && !ctl.expiring() {
@@ -114,7 +114,7 @@ func (ctl *controller) syncSettings(c *records.Cache) (done bool) {
 			if m := ctl.members[n.ID]; m.up() {
 				done = ctl.syncNodeSettings(c, n, m) && done
 			} else if !m.hostLost {
-				done = false // its start, or the next look
+				done = false // it gets them at its start, or in a later reconcile
 			}
 		}
 	}
@@ -124,7 +124,7 @@ func (ctl *controller) syncSettings(c *records.Cache) (done bool) {
 	return done
 }
 
-// expiring tells that some server needs another certificate.
+// expiring reports whether any node needs a new certificate.
 func (ctl *controller) expiring() bool {
 	for _, m := range ctl.members {
 		if m.needsCertificate(ctl.s.CA) {
@@ -139,9 +139,9 @@ func (m *member) requestReload() {
 	m.process.Reload()
 }
 
-// syncNodeSettings brings one server up to date. true: it is, and has said so.
+// syncNodeSettings updates one server, and reports whether it has confirmed the current settings.
 func (ctl *controller) syncNodeSettings(c *records.Cache, n *records.Node, m *member) bool {
-	if m.loads > 0 && m.info.Loads <= m.loads { // it may not have heard, if it is on another host
+	if m.loads > 0 && m.info.Loads <= m.loads { // the signal may have been lost on the way to another host
 		if time.Since(m.reloadSentAt) > slowThreshold {
 			m.requestReload()
 		}
@@ -155,7 +155,7 @@ func (ctl *controller) syncNodeSettings(c *records.Cache, n *records.Node, m *me
 	}
 	had := *m
 	newUsers, behind := users != m.users, err == nil && parameters.NeedsRestart(c, m.settings, settings)
-	if err == nil && c.TLS && (expires || !strings.Contains(m.settings, ca.CertFile)) { // it was started without
+	if err == nil && c.TLS && (expires || !strings.Contains(m.settings, ca.CertFile)) { // it was started without TLS
 		err = errors.Join(os.MkdirAll(m.dir, 0o700), m.certify(ctl.s.CA, c))
 	}
 	if err == nil {
@@ -166,7 +166,7 @@ func (ctl *controller) syncNodeSettings(c *records.Cache, n *records.Node, m *me
 	}
 	if err != nil {
 		ctl.failed("cannot write the node's settings", m.id, err)
-		m.settings, m.users, m.cert = had.settings, had.users, had.cert // so that it is tried again
+		m.settings, m.users, m.cert = had.settings, had.users, had.cert // so that the write is retried
 		return false
 	}
 	m.loads = m.info.Loads
@@ -181,7 +181,7 @@ func (ctl *controller) syncNodeSettings(c *records.Cache, n *records.Node, m *me
 		}
 	}
 	m.log.Info("asked the server to reload its settings")
-	return false // its replicas may connect anew for them, which the next look sees
+	return false // its replicas may reconnect, which the next reconcile must observe
 }
 
 // evictionSuspended reports whether a node receives slots in a scale-in or in its rollback. It runs with noeviction

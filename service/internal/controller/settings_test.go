@@ -11,7 +11,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state/statetest"
 )
 
-// reloadCounter is a process that counts how often it was told to read its settings.
+// reloadCounter is a process that counts reload requests.
 type reloadCounter struct {
 	machine.Handle
 	told int
@@ -19,8 +19,9 @@ type reloadCounter struct {
 
 func (r *reloadCounter) Reload() { r.told++ }
 
-// TestRenewedWhenRead: a change is done when the server says that it has read it, not when it was told. One of an older program does not say.
-func TestRenewedWhenRead(t *testing.T) {
+// TestSettingsAwaitReload: a change is complete when the server confirms the reload. Servers of an earlier release do not
+// confirm it.
+func TestSettingsAwaitReload(t *testing.T) {
 	for _, loads := range []int64{0, 3} {
 		c, process := statetest.Group(0), &reloadCounter{}
 		s := statetest.New(t, c)

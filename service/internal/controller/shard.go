@@ -1,6 +1,6 @@
 //go:build linux
 
-// Who of a shard takes writes, and whom the others follow.
+// The roles within a shard whose primary the controller chooses.
 
 package controller
 
@@ -14,7 +14,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-const disconnectLimit = 10 * time.Second // after so long without a link to a primary that runs, a replica's data counts as old
+const disconnectLimit = 10 * time.Second // a replica that is disconnected from a running primary for this long is out of sync
 
 // reconcileShards reconciles every shard of a cache whose primaries the controller chooses.
 func (ctl *controller) reconcileShards(c *records.Cache) (settled bool) {
@@ -25,13 +25,13 @@ func (ctl *controller) reconcileShards(c *records.Cache) (settled bool) {
 	return settled
 }
 
-// reconcileShard takes the next steps with one shard. done: nothing is left to be done.
+// reconcileShard takes the next steps for one shard, and reports whether none is left.
 func (ctl *controller) reconcileShard(c *records.Cache, sh *records.Shard) (done bool) {
 	primary := ctl.members[sh.Primary]
-	if !primary.discovered { // it may run
+	if !primary.discovered { // it may be running
 		return false
 	}
-	if primary.hostLost && !c.Leased && c.Kind().Persistent && !c.Fresh { // nobody else can tell that it takes no writes
+	if primary.hostLost && !c.Leased && c.Kind().Persistent && !c.Fresh { // without a lease, it may still accept writes
 		return true
 	}
 	if c.FailoverTest == sh.Primary && primary.process != nil {
@@ -45,7 +45,8 @@ func (ctl *controller) reconcileShard(c *records.Cache, sh *records.Shard) (done
 		ctl.replacePrimary(c, sh, primary)
 		return false
 	}
-	if done = ctl.ensurePrimary(c, sh, primary); ctl.record() != c { // the primary may be another one by now, and must not be told to follow this one
+	// The primary may have changed, and must not be made a replica of the former one.
+	if done = ctl.ensurePrimary(c, sh, primary); ctl.record() != c {
 		return false
 	}
 	for _, n := range sh.Nodes {
@@ -56,7 +57,7 @@ func (ctl *controller) reconcileShard(c *records.Cache, sh *records.Shard) (done
 	return ctl.reconcileSwitchover(c, sh) && done
 }
 
-// killForTest kills a primary, as TestFailover asks.
+// killForTest kills a primary for TestFailover.
 func (ctl *controller) killForTest(c *records.Cache, m *member) {
 	m.log.Info("killing the server to test a failover")
 	m.process.Kill()
@@ -64,7 +65,7 @@ func (ctl *controller) killForTest(c *records.Cache, m *member) {
 	ctl.change(func(c *records.Cache) { c.FailoverTest = "" })
 }
 
-// reboot starts servers again, as RebootCacheCluster asks. Nobody takes their roles meanwhile. true: the shard has none of them.
+// reboot restarts servers for RebootCacheCluster, without a failover. It returns true if the shard has none to restart.
 func (ctl *controller) reboot(c *records.Cache, sh *records.Shard) bool {
 	for _, id := range c.Reboot {
 		n := sh.Node(id)
@@ -90,11 +91,13 @@ func (ctl *controller) reboot(c *records.Cache, sh *records.Shard) bool {
 	return true
 }
 
-// promote makes a candidate the primary. The former one's process is gone, or it is a replica. It is on record before the server knows: whatever ends in between, only this one will be told.
+// promote makes a candidate the primary. The former primary has exited, is a replica, or has lost its lease. The
+// decision is committed before the server is told, so that no other node is promoted after a crash in between.
 func (ctl *controller) promote(c *records.Cache, sh *records.Shard, candidate *member) {
 	former := sh.Primary
 	primary := ctl.members[former]
-	gone := func(*state.State, *records.Cache) bool { return !primary.hostLost || ctl.s.HostLost(primary.host) } // if its host is back, so may the server be
+	// A heartbeat may have renewed the lease; see Manager.Heartbeat.
+	gone := func(*state.State, *records.Cache) bool { return !primary.hostLost || ctl.s.HostLost(primary.host) }
 	changed := ctl.changeIf(gone, func(c *records.Cache) {
 		sh := c.Shard(sh.ID)
 		sh.Primary = candidate.id
@@ -115,7 +118,7 @@ func (ctl *controller) promote(c *records.Cache, sh *records.Shard, candidate *m
 	ctl.assignEndpoints(changed)
 }
 
-// ensurePrimary sees to it that the primary takes writes.
+// ensurePrimary makes the recorded primary accept writes.
 func (ctl *controller) ensurePrimary(c *records.Cache, sh *records.Shard, m *member) bool {
 	switch {
 	case !m.up():
@@ -145,13 +148,14 @@ func (ctl *controller) ensurePrimary(c *records.Cache, sh *records.Shard, m *mem
 	return true
 }
 
-// followSource has the primary follow a server elsewhere. true: it has all data.
+// followSource makes the primary replicate from the migration source, and reports whether it is in sync.
 func (ctl *controller) followSource(c *records.Cache, m *member) bool {
 	from, port := c.Migration.Host, strconv.Itoa(c.Migration.Port)
 	if m.info.Replica && m.info.Primary == net.JoinHostPort(from, port) {
 		return m.info.InSync
 	}
-	err := m.command("CONFIG", "SET", "masteruser", "", "masterauth", "", "bind-source-addr", "") // which are for the group's own servers
+	// These apply only within the group.
+	err := m.command("CONFIG", "SET", "masteruser", "", "masterauth", "", "bind-source-addr", "")
 	if err == nil {
 		err = m.command("REPLICAOF", from, port)
 	}
@@ -161,7 +165,7 @@ func (ctl *controller) followSource(c *records.Cache, m *member) bool {
 	return false
 }
 
-// ensureReplica sees to it that a replica runs and has the primary's data.
+// ensureReplica makes a replica run and follow the primary, and reports whether it is in sync or on a lost host.
 func (ctl *controller) ensureReplica(c *records.Cache, sh *records.Shard, n *records.Node, primary *member) bool {
 	m := ctl.members[n.ID]
 	if !m.discovered {
@@ -173,7 +177,8 @@ func (ctl *controller) ensureReplica(c *records.Cache, sh *records.Shard, n *rec
 		return true
 	}
 	if m.process == nil {
-		if primary.up() || time.Since(primary.startedAt) > slowThreshold { // else it would look for a primary that is not there yet, and wait before it looks again
+		// Otherwise its first connection would fail and delay the sync.
+		if primary.up() || time.Since(primary.startedAt) > slowThreshold {
 			ctl.start(c, sh, n)
 		}
 		return false
@@ -182,7 +187,7 @@ func (ctl *controller) ensureReplica(c *records.Cache, sh *records.Shard, n *rec
 		return false
 	}
 	if !m.info.Replica || m.info.Primary != at {
-		if !m.info.Replica { // all servers are asked at the same time: the primary may have handed its role over to this one since it answered
+		if !m.info.Replica { // nodes are polled concurrently, so the primary may have failed over to this one since its reply
 			primary.update(c)
 		}
 		if m.info.FailingOver || primary.info.FailingOver || !primary.up() || primary.info.Primary == c.HostPort(n.Address) {
@@ -199,7 +204,7 @@ func (ctl *controller) ensureReplica(c *records.Cache, sh *records.Shard, n *rec
 	return m.info.InSync
 }
 
-// recovered tells that a server is back that callers know to have been gone.
+// recovered emits the event for a node that is healthy again after a failure.
 func (ctl *controller) recovered(c *records.Cache, m *member) {
 	if m.recovering {
 		m.recovering = false
@@ -207,7 +212,7 @@ func (ctl *controller) recovered(c *records.Cache, m *member) {
 	}
 }
 
-// reconcileSwitchover gives the primary's role to the node that was wished for, without losing a write.
+// reconcileSwitchover advances a requested switchover, and returns true if the shard has none.
 func (ctl *controller) reconcileSwitchover(c *records.Cache, sh *records.Shard) bool {
 	w := c.Switchover
 	if w == nil || w.Shard != sh.ID {

@@ -13,7 +13,8 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state/statetest"
 )
 
-// pair is the keeper of a primary and a replica that have last said these things of themselves. Both answer with info when they are asked again.
+// pair returns the controller of a primary and a replica with the given last observations. Both reply with info when
+// polled again.
 func pair(t *testing.T, info string, primary, replica machine.Info) (*controller, *records.Cache, *scriptedHost) {
 	t.Helper()
 	c, on := statetest.Group(1), &scriptedHost{info: info, heard: make(chan string, 9)}
@@ -32,8 +33,8 @@ func pair(t *testing.T, info string, primary, replica machine.Info) (*controller
 	return ctl, c, on
 }
 
-// told is what a server was told, "" if nothing.
-func (h *scriptedHost) told() string {
+// told returns the next command that a server has received, or "".
+func (h *scriptedHost) received() string {
 	select {
 	case words := <-h.heard:
 		return words
@@ -42,39 +43,42 @@ func (h *scriptedHost) told() string {
 	}
 }
 
-// TestHandedOverBetweenTwoAnswers: a primary says that it follows its replica, which has said that it follows the primary, a moment before it took over. The role stays where it is now.
-func TestHandedOverBetweenTwoAnswers(t *testing.T) {
+// TestSwitchoverBetweenTwoPolls: the primary reports that it follows its replica, which was polled just before its
+// promotion. The switchover is not undone.
+func TestSwitchoverBetweenTwoPolls(t *testing.T) {
 	for info, want := range map[string]struct{ primary, told string }{
-		"role:master\r\n":                 {"shop-002", ""},                 // it has taken over
-		"role:master\r\nloading:1\r\n":    {"shop-001", ""},                 // perhaps it has: the keeper waits
-		"role:slave\r\nmaster_host:x\r\n": {"shop-001", "REPLICAOF NO ONE"}, // they follow each other, and the first one is to lead
+		"role:master\r\n":              {"shop-002", ""}, // it has been promoted
+		"role:master\r\nloading:1\r\n": {"shop-001", ""}, // it may have been promoted: the controller waits
+		// They follow each other, so the recorded primary is promoted.
+		"role:slave\r\nmaster_host:x\r\n": {"shop-001", "REPLICAOF NO ONE"},
 	} {
 		ctl, c, on := pair(t, info, machine.Info{Responding: true, Replica: true, Primary: "127.0.0.2:6379"}, machine.Info{Responding: true, Replica: true, Primary: "127.0.0.1:6379"})
 		ctl.ensurePrimary(c, c.Shards[0], ctl.members["shop-001"])
-		if now, told := ctl.record().Shards[0].Primary, on.told(); now != want.primary || told != want.told {
+		if now, told := ctl.record().Shards[0].Primary, on.received(); now != want.primary || told != want.told {
 			t.Errorf("%q: the primary is %s, and a server was told %q", info, now, told)
 		}
 	}
 }
 
-// TestWhileThePrimaryHandsOver: a replica that has taken over is not told to follow the primary, which had not begun to hand its role over when it was asked.
-func TestWhileThePrimaryHandsOver(t *testing.T) {
+// TestReplicaDuringSwitchover: a promoted replica is not made to follow a primary that was polled before the
+// switchover began.
+func TestReplicaDuringSwitchover(t *testing.T) {
 	for info, want := range map[string]string{
 		"role:master\r\n": "REPLICAOF 127.0.0.1 6379",
 		"role:master\r\nmaster_failover_state:failover-in-progress\r\n":     "",
 		"role:slave\r\nmaster_host:127.0.0.2\r\nmaster_port:6379\r\n":       "",
-		"role:slave\r\nmaster_host:old.example.com\r\nmaster_port:6379\r\n": "REPLICAOF 127.0.0.1 6379", // the group is moving in
+		"role:slave\r\nmaster_host:old.example.com\r\nmaster_port:6379\r\n": "REPLICAOF 127.0.0.1 6379", // an online migration
 	} {
 		ctl, c, on := pair(t, info, machine.Info{Responding: true}, machine.Info{Responding: true})
 		ctl.ensureReplica(c, c.Shards[0], c.Shards[0].Nodes[1], ctl.members["shop-001"])
-		if told := on.told(); told != want {
+		if told := on.received(); told != want {
 			t.Errorf("%q: it was told %q", info, told)
 		}
 	}
 }
 
-// TestEndedAfterItHandedOver: of replicas with the same data the one that leads already takes the place of a primary that has ended.
-func TestEndedAfterItHandedOver(t *testing.T) {
+// TestExitAfterSwitchover: among replicas with equal offsets, one that is already a primary is preferred.
+func TestExitAfterSwitchover(t *testing.T) {
 	ctl, c, _ := pair(t, "", machine.Info{}, machine.Info{Responding: true, Replica: true, Offset: 7})
 	c.AutomaticFailover = true
 	for _, other := range []struct {
@@ -103,8 +107,8 @@ func (h *failingHost) Launch(node string, _ ...string) (*machine.Server, error) 
 	return nil, errors.New("not here")
 }
 
-// TestLateHeir: a primary that has ended is not started again while a replica with all data only takes its time to answer.
-func TestLateHeir(t *testing.T) {
+// TestLateCandidate: a crashed primary is not restarted while an in-sync replica is only slow to respond.
+func TestLateCandidate(t *testing.T) {
 	for _, c := range []struct {
 		replica member
 		synced  bool
@@ -113,7 +117,8 @@ func TestLateHeir(t *testing.T) {
 		{member{process: &machine.Server{PID: 1}}, true, false},
 		{member{process: &machine.Server{PID: 1}}, false, true},
 		{member{process: &machine.Server{PID: 1}, info: machine.Info{Responding: true, Loading: true}}, true, true},
-		{member{process: &machine.Server{PID: 1}, failures: 1}, true, true}, // it was started a moment ago, and lacks what happened since it ended
+		// It has just restarted, and lacks the writes since its exit.
+		{member{process: &machine.Server{PID: 1}, failures: 1}, true, true},
 		{member{}, true, true},
 	} {
 		shop, on := statetest.Group(1), &failingHost{}

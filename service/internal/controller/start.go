@@ -1,6 +1,6 @@
 //go:build linux
 
-// The start of a node's server.
+// Starting a node's server.
 
 package controller
 
@@ -11,7 +11,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
 
-// start begins a node's server. One that has ended soon after its start waits longer each time.
+// start launches a node's server, subject to restartBackoff.
 func (ctl *controller) start(c *records.Cache, sh *records.Shard, n *records.Node) {
 	m := ctl.members[n.ID]
 	if m.hostLost || time.Now().Before(m.retry) {
@@ -21,7 +21,7 @@ func (ctl *controller) start(c *records.Cache, sh *records.Shard, n *records.Nod
 		ctl.s.NodeEvent(c, n.ID, "Recovering cache nodes %s", n.ID)
 	}
 	if n.ID != sh.Primary && !c.Cluster {
-		_, now := ctl.record().Find(n.ID) // the record may have changed in this pass
+		_, now := ctl.record().Find(n.ID) // the record may have changed in this reconcile
 		if now == nil {
 			return
 		}
@@ -33,7 +33,7 @@ func (ctl *controller) start(c *records.Cache, sh *records.Shard, n *records.Nod
 	p, err := ctl.launch(c, sh, n, m)
 	if err != nil {
 		ctl.failed("cannot start the server", m.id, err)
-		m.discovered, m.exitReason = false, err.Error() // it may run without our having heard of it
+		m.discovered, m.exitReason = false, err.Error() // it may have started although the request failed
 	} else {
 		if m.attach(p); n.PendingReboot {
 			ctl.changeNode(n.ID, func(n *records.Node) { n.PendingReboot = false })
@@ -52,7 +52,8 @@ func (ctl *controller) start(c *records.Cache, sh *records.Shard, n *records.Nod
 	}
 }
 
-// maxStartFailures is how many starts in a row may fail before a new cache counts as failed. The keeper goes on trying.
+// maxStartFailures is the number of consecutive failed starts after which a new cache is reported as failed. The
+// controller keeps retrying.
 const maxStartFailures = 6
 
 func (ctl *controller) launch(c *records.Cache, sh *records.Shard, n *records.Node, m *member) (*machine.Server, error) {

@@ -10,13 +10,13 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
 
-// outdated tells whether a server runs another file than the one that is installed now.
+// outdated reports whether a server runs another binary than the installed one.
 func (ctl *controller) outdated(m *member) bool {
 	return m.process != nil && m.machine.Outdated(m.process)
 }
 
-// upgrade takes the next step of a settled cache in its window: each replica starts again, then one of them gets the primary's role, and the former primary starts again last.
-// So no write is lost. Where there is no replica the server is away for a moment.
+// upgrade takes the next step of a rolling upgrade: the replicas restart, one of them is promoted in a switchover, and
+// the former primary restarts last. No write is lost. A shard without a replica is briefly unavailable.
 func (ctl *controller) upgrade(c *records.Cache) {
 	if c.Status != records.StatusAvailable || !records.DuringWeekly(c.MaintenanceWindow, time.Now().UTC()) {
 		return
@@ -44,8 +44,8 @@ func (ctl *controller) upgrade(c *records.Cache) {
 				c.Switchover, c.Status = &records.Switchover{Shard: sh.ID, Node: candidate.ID}, records.StatusModifying
 			})
 			return
-		case len(sh.Nodes) > 1: // the replicas are away: they may be back before the window ends
-		case c.Kind().Persistent: // whose items would be gone
+		case len(sh.Nodes) > 1: // the replicas are down, and may return before the window ends
+		case c.Kind().Persistent: // otherwise a restart would lose the data
 			ctl.restartForUpgrade(c, sh.Primary)
 			return
 		}

@@ -16,7 +16,8 @@ import (
 	"github.com/cachesrv/cachesrv/core/vfs"
 )
 
-// WriteFrom replaces a file by what comes, if all of it does. A size below zero is not known.
+// WriteFrom atomically replaces a file with the content of a reader. size is the expected length, or negative if
+// unknown.
 func WriteFrom(from io.Reader, size int64, path string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
@@ -42,7 +43,7 @@ func WriteFrom(from io.Reader, size int64, path string) error {
 	return vfs.OS.SyncDir(filepath.Dir(path))
 }
 
-// AppendTo opens the file each time, so that it may be renamed. Half a batch does not stay.
+// AppendTo appends lines completely or not at all. It opens the file each time, so that it can be rotated.
 func AppendTo(path string, lines []byte) error {
 	if len(lines) == 0 {
 		return nil
@@ -63,7 +64,7 @@ func AppendTo(path string, lines []byte) error {
 	return errors.Join(err, f.Close())
 }
 
-// EndOfFile gives the last bytes of a snapshot's file; "": it cannot be read.
+// EndOfFile returns the last bytes of a file in hex, or "" if it cannot be read.
 func EndOfFile(path string) string {
 	f, err := os.Open(path)
 	if err != nil {
@@ -80,11 +81,11 @@ func EndOfFile(path string) string {
 	return hex.EncodeToString(end)
 }
 
-// MoveFiles moves prepared data into the directory of a node.
+// MoveFiles moves staged files into the directory of a node.
 func MoveFiles(from, to string) error {
 	list, err := os.ReadDir(from)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // all of it is there
+		return nil // already moved
 	}
 	if err != nil {
 		return err
@@ -97,7 +98,7 @@ func MoveFiles(from, to string) error {
 	return os.Remove(from)
 }
 
-// LinkFiles gives a node prepared files, and keeps them: it may have to begin again.
+// LinkFiles links staged files into the directory of a node. They are kept, because the node may have to start over.
 func LinkFiles(from, to string) error {
 	list, err := os.ReadDir(from)
 	if err != nil {
@@ -116,7 +117,7 @@ func Exists(path string) bool {
 	return err == nil
 }
 
-// LinkFile gives a file a second name. It is replaced, not changed, by whoever writes it.
+// LinkFile creates a hard link. Writers must replace the file rather than modify it.
 func LinkFile(from, to string) (size int64, err error) {
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return 0, err
@@ -134,7 +135,7 @@ func LinkFile(from, to string) (size int64, err error) {
 	return info.Size(), vfs.OS.SyncDir(filepath.Dir(to))
 }
 
-// MoveToTrash gives a directory that is to go another name below to, which takes no room on a full disk. There may be none.
+// MoveToTrash renames dir to a unique name below to, which needs no disk space. A missing dir is not an error.
 func MoveToTrash(dir, to string) (aside string, err error) {
 	aside = filepath.Join(to, "gone-"+rand.Text())
 	if err = os.Rename(dir, aside); errors.Is(err, fs.ErrNotExist) {

@@ -23,7 +23,7 @@ const (
 
 const MetricsDir = "metrics"
 
-// OutgoingDir has what is written for nodes on other hosts, until they have it.
+// OutgoingDir holds the files for nodes on other hosts until they are delivered.
 const OutgoingDir = "outgoing"
 
 func Lock(dir string) (io.Closer, error) {

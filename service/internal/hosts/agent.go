@@ -1,6 +1,6 @@
 //go:build linux
 
-// agent: does on this host what the service asks, which another host runs.
+// agent: executes the leader's requests on this host.
 
 package hosts
 
@@ -27,7 +27,7 @@ import (
 type agent struct {
 	local *machine.Local
 
-	mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the fields below
 	servers  map[string]*machine.Server
 	controls map[string]machine.SocketControl
 }
@@ -54,10 +54,10 @@ func (a *agent) serveRequest(w http.ResponseWriter, r *http.Request) {
 	if err := a.execute(r.Context(), &o, out); err != nil {
 		out.Error = err.Error()
 	}
-	_ = json.NewEncoder(w).Encode(out) // who has left asks again
+	_ = json.NewEncoder(w).Encode(out) // a caller that has disconnected retries
 }
 
-// checkNodeName refuses names that lead out of the directory of nodes.
+// checkNodeName rejects names that would escape the directory of nodes.
 func checkNodeName(node string) error {
 	if node == "" || node == "." || node == ".." || filepath.Base(node) != node {
 		return fmt.Errorf("invalid node name %q", node)
@@ -80,7 +80,7 @@ func (a *agent) execute(ctx context.Context, o *request, out *response) error {
 	return a.executeOnNode(o, out)
 }
 
-// executeOnHost does what concerns no single node.
+// executeOnHost executes the requests that concern no particular node.
 func (a *agent) executeOnHost(o *request, out *response) (err error) {
 	switch o.Op {
 	case "free":
@@ -97,7 +97,7 @@ func (a *agent) executeOnHost(o *request, out *response) (err error) {
 	return err
 }
 
-// executeOnNode does something with a node, whether its server runs or not.
+// executeOnNode executes the requests for a node, whether or not its server is running.
 func (a *agent) executeOnNode(o *request, out *response) error {
 	switch o.Op {
 	case "find":
@@ -129,7 +129,7 @@ func (a *agent) executeOnNode(o *request, out *response) error {
 	return fmt.Errorf("unknown request %q: another host runs a newer version", o.Op)
 }
 
-// executeOnProcess does something with a certain process, if that is still the node's server.
+// executeOnProcess executes the requests for a process, if that is still the node's server.
 func (a *agent) executeOnProcess(ctx context.Context, o *request, out *response) error {
 	p, err := a.find(o.Node)
 	if err != nil {
@@ -161,7 +161,7 @@ func (a *agent) executeOnProcess(ctx context.Context, o *request, out *response)
 	return nil
 }
 
-// find gives the server of a node, which is the last one that was there if it has ended: who asks wants to know how.
+// find returns the server of a node. If none is running, it returns the last one, whose exit reason the caller needs.
 func (a *agent) find(node string) (*machine.Server, error) {
 	a.mu.Lock()
 	p := a.servers[node]
@@ -181,10 +181,10 @@ func (a *agent) track(node string, p *machine.Server) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.servers[node] = p
-	a.closeControl(node) // of the process before
+	a.closeControl(node) // of the previous process
 }
 
-// forget gives up what is kept of a node that has left this host.
+// forget drops the state of a node that has left this host.
 func (a *agent) forget(node string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -200,7 +200,7 @@ func (a *agent) closeControl(node string) {
 	}
 }
 
-// executeOnControl hands sockets to a server. After an error the desk is looked for anew.
+// executeOnControl executes the requests for a server's control socket, connecting to it if necessary.
 func (a *agent) executeOnControl(o *request, out *response) (err error) {
 	a.mu.Lock()
 	if o.Op == "desk" {
@@ -213,7 +213,7 @@ func (a *agent) executeOnControl(o *request, out *response) (err error) {
 			return err
 		}
 		a.mu.Lock()
-		a.closeControl(o.Node) // which another order may have opened meanwhile
+		a.closeControl(o.Node) // a concurrent request may have opened one
 		a.controls[o.Node] = d
 		a.mu.Unlock()
 	}
@@ -243,7 +243,7 @@ func (a *agent) read(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer f.Close()
-	if r.Header.Get("If-Range") != "" { // the caller has a beginning, and wants the rest if the file still begins like that
+	if r.Header.Get("If-Range") != "" { // the caller has a prefix, and wants the rest if that still matches
 		var from int64
 		if _, err := fmt.Sscanf(r.Header.Get("Range"), "bytes=%d-", &from); err == nil {
 			if sum, err := sumOf(io.LimitReader(f, from)); err == nil {
@@ -254,7 +254,7 @@ func (a *agent) read(w http.ResponseWriter, r *http.Request) {
 	http.ServeContent(w, r, "", time.Time{}, f)
 }
 
-// sumOf is an ETag for the beginning of a file.
+// sumOf returns the ETag of a file's prefix.
 func sumOf(text io.Reader) (string, error) {
 	h := sha256.New()
 	_, err := io.Copy(h, text)

@@ -20,8 +20,8 @@ func (noServer) Adopt(*os.File) error { return nil }
 
 func (noServer) Withdraw(net.Addr) {}
 
-// TestFiguresOfAHost: metrics of a node tell of its own machine, and not of the one that leads.
-func TestFiguresOfAHost(t *testing.T) {
+// TestHostMetrics: a node's metrics describe its own host, not the leader.
+func TestHostMetrics(t *testing.T) {
 	a, out := newAgent(machine.NewLocal(t.TempDir(), "", hclog.NewNullLogger())), &response{}
 	if err := a.execute(t.Context(), &request{Op: "figures"}, out); err != nil {
 		t.Fatal(err)
@@ -33,7 +33,7 @@ func TestFiguresOfAHost(t *testing.T) {
 	}
 }
 
-// TestNodesThatLeaveAHost: the agent keeps no connection to a server that has gone for good.
+// TestNodesThatLeaveAHost: the agent keeps no connection to a removed server.
 func TestNodesThatLeaveAHost(t *testing.T) {
 	a := newAgent(machine.NewLocal(t.TempDir(), "", hclog.NewNullLogger()))
 	for _, word := range []string{"drop", "lose"} {

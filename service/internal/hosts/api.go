@@ -1,6 +1,6 @@
 //go:build linux
 
-// The API at a host that does not lead: the request goes on to the one that does.
+// Forwarding API requests to the leader.
 
 package hosts
 
@@ -16,14 +16,14 @@ import (
 
 const (
 	fromHeader     = "X-Cachesrv-From" // between hosts: the caller's address
-	maxRequestSize = 4 << 20           // of a request that goes on, which is more than the API takes
-	leaderTimeout  = 10 * time.Second  // for somebody to lead
+	maxRequestSize = 4 << 20           // of a forwarded request; above the API's own limit
+	leaderTimeout  = 10 * time.Second  // for a leader to be elected
 )
 
-// ServeHTTP answers callers.
+// ServeHTTP serves an API request, or forwards it to the leader.
 func (h *Hosts) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r.Header.Del(fromHeader)
-	select { // who asks for a cache right after a host's start expects it to be used
+	select { // a cache that is created right after this host's start should be able to use it
 	case <-h.leased:
 	case <-time.After(leaderTimeout):
 	case <-r.Context().Done():
@@ -66,7 +66,7 @@ func (h *Hosts) leaderHandler() http.Handler {
 	return h.handler
 }
 
-// serveForwarded answers what came to another host.
+// serveForwarded serves a request that another host has forwarded.
 func (h *Hosts) serveForwarded(w http.ResponseWriter, r *http.Request) {
 	resp := h.leaderHandler()
 	if resp == nil {
@@ -78,7 +78,7 @@ func (h *Hosts) serveForwarded(w http.ResponseWriter, r *http.Request) {
 	resp.ServeHTTP(w, r)
 }
 
-// toLeader finds the host that leads. A request is sent again only if nobody has begun to answer it.
+// toLeader sends a request to the current leader. It retries only if no host has started to execute the request.
 type toLeader struct {
 	h    *Hosts
 	body []byte
@@ -114,7 +114,7 @@ func (t toLeader) RoundTrip(r *http.Request) (*http.Response, error) {
 	return nil, err
 }
 
-// replaced tells whether another host leads than the one with an id, which is most likely lost.
+// replaced returns a function that reports whether a host other than id has become the leader.
 func (h *Hosts) replaced(id string) func() bool {
 	return func() bool {
 		now := h.member.Leader()
@@ -122,7 +122,8 @@ func (h *Hosts) replaced(id string) func() bool {
 	}
 }
 
-// watched is an answer that is waited for as long as its host leads: one that has lost its cable never sends the rest.
+// watched is a response body that is canceled when its host is no longer the leader, since a partitioned host never
+// completes it.
 type watched struct {
 	io.ReadCloser
 	stop context.CancelFunc

@@ -1,6 +1,7 @@
 //go:build linux
 
-// Hosts: this host's part in a service that has several. One of them leads: it has the Service, and the others do what that asks.
+// Hosts: this host's membership in a multi-host service. The Raft leader runs the service, and the others execute its
+// requests.
 
 package hosts
 
@@ -55,32 +56,32 @@ type Hosts struct {
 	log        hclog.Logger
 	lock       io.Closer
 	member     *quorum.Member
-	opened     chan struct{} // closed when member is there
+	opened     chan struct{} // closed when member is set
 	local      *machine.Local
 	agent      *agent
 	secret     atomic.Pointer[string] // see watchSecret
 
 	rpc       *http.Transport    // to agents
-	api       *http.Transport    // to the host that leads
-	listeners [2]*streamListener // where those connections come in
+	api       *http.Transport    // to the leader
+	listeners [2]*streamListener // for the connections of rpc and api
 	proxy     *proxy.Proxy
 
-	logChanged chan struct{} // what is agreed has changed
+	logChanged chan struct{} // the replicated state has changed
 	ctx        context.Context
 	stop       context.CancelFunc
 	quit       <-chan struct{} // ctx.Done
-	leased     chan struct{}   // closed when the others know of this host
-	leadDone   chan struct{}   // closed when this host does not lead any more, and never will
+	leased     chan struct{}   // closed when this host gets its first lease
+	leadDone   chan struct{}   // closed when lead has returned
 	all        sync.WaitGroup
 
-	journals sync.Mutex // held by the Service of this host from begin to end, and while others' diaries are copied: see mirror
+	journals sync.Mutex // held for a whole term as the leader; the mirror only tries to lock it
 
-	mu      sync.Mutex // guards what follows
-	term    *term      // nil: another host leads
+	mu      sync.Mutex // guards the fields below
+	term    *term      // nil unless this host is the leader
 	handler http.Handler
 }
 
-// Open takes part in a service with several hosts. serve gives what answers the API while this host leads.
+// Open joins or founds a multi-host service. serve is called each time this host becomes the leader.
 func Open(o state.Options, at HostOptions, serve OpenLeader) (h *Hosts, err error) {
 	if err := os.MkdirAll(filepath.Join(o.Dir, "nodes"), 0o700); err != nil {
 		return nil, err
@@ -117,7 +118,7 @@ func Open(o state.Options, at HostOptions, serve OpenLeader) (h *Hosts, err erro
 	m.Changed, m.Stream = func(quorum.Agreement) { h.changed() }, h.acceptStream
 	if h.member, err = quorum.Open(*m); err != nil {
 		h.stop()
-		if !known { // the next start may say something else
+		if !known { // the next start may use other options
 			err = errors.Join(err, os.Remove(filepath.Join(o.Dir, hostsDir, selfFile)))
 		}
 		var network *net.OpError
@@ -143,7 +144,7 @@ func Open(o state.Options, at HostOptions, serve OpenLeader) (h *Hosts, err erro
 
 const requestTime = 10 * time.Second
 
-// start runs f until it ends, which it has to do after Close.
+// start runs f in a goroutine, which must return after Close.
 func (h *Hosts) start(name string, f func()) {
 	h.all.Add(1)
 	engine.Go(name, h.log, func() {
@@ -152,7 +153,7 @@ func (h *Hosts) start(name string, f func()) {
 	})
 }
 
-// Close ends this host's part. The caches go on, and another host leads.
+// Close leaves the service to the other hosts. The nodes keep running.
 func (h *Hosts) Close() {
 	h.stop()
 	<-h.leadDone
@@ -165,7 +166,7 @@ func (h *Hosts) Close() {
 	h.lock.Close()
 }
 
-// changed is told that something else is agreed.
+// changed is called when the replicated state changes.
 func (h *Hosts) changed() {
 	select {
 	case h.logChanged <- struct{}{}:
@@ -175,13 +176,13 @@ func (h *Hosts) changed() {
 
 func (h *Hosts) state() *records.Replicated { return h.member.Agreed().(*records.Replicated) }
 
-// lead has a Service as long as this host leads.
+// lead opens and closes the service as this host gains and loses the Raft leadership.
 func (h *Hosts) lead() {
 	defer close(h.leadDone)
 	defer h.endTerm()
 	t := time.NewTicker(leadPeriod)
 	defer t.Stop()
-	led := true // or it may have, before it was started
+	led := true // it may have been the leader before this process started
 	for {
 		select {
 		case <-h.quit:
@@ -211,13 +212,14 @@ func (h *Hosts) lead() {
 
 const leadPeriod = 100 * time.Millisecond
 
-// removeStaging removes what this host had prepared for new caches while it led: the one that leads now prepares it again. Deleting is left to the background, since this host may have to lead again at once.
+// removeStaging removes the data that this host staged as the leader, which the new leader stages again. It is deleted
+// in the background, because this host may be reelected at once.
 func (h *Hosts) removeStaging() {
 	_, err := datadir.MoveToTrash(filepath.Join(h.o.Dir, "moments"), h.o.Dir)
 	_, other := datadir.MoveToTrash(filepath.Join(h.o.Dir, datadir.OutgoingDir), h.o.Dir)
 	err = errors.Join(err, other)
 	h.start("removal of prepared data", func() {
-		all, _ := filepath.Glob(filepath.Join(h.o.Dir, "gone-*")) // also of a process that was killed meanwhile
+		all, _ := filepath.Glob(filepath.Join(h.o.Dir, "gone-*")) // including the remains of a crashed process
 		for _, dir := range all {
 			err = errors.Join(err, os.RemoveAll(dir))
 		}
@@ -234,12 +236,12 @@ func (h *Hosts) pause(d time.Duration) {
 	}
 }
 
-// beginTerm opens the Service here.
+// beginTerm commits a new term and opens the service.
 func (h *Hosts) beginTerm() error {
 	r, sure := newTerm(h), h.state().ConfirmedLeases
 	if err := h.member.Propose(&records.Entry{Term: r.number, NewTerm: true, ConfirmedLeases: true}, false); err != nil {
 		if quorum.Undecided(err) || strings.Contains(err.Error(), records.ErrDeposed.Error()) {
-			return nil // another one may lead by now, or this one does not know yet what it has decided
+			return nil // leadership may have moved, or this host has not applied the latest entries yet
 		}
 		return err
 	}
@@ -264,7 +266,7 @@ func (h *Hosts) beginTerm() error {
 	return nil
 }
 
-// endTerm closes the Service; its caches go on.
+// endTerm closes the service. The nodes keep running.
 func (h *Hosts) endTerm() {
 	h.mu.Lock()
 	r := h.term
@@ -272,8 +274,8 @@ func (h *Hosts) endTerm() {
 	h.mu.Unlock()
 	if r != nil {
 		h.log.Info("this host is no longer the leader of the service")
-		r.leader.Halt() // first: what fails from now on is for the next service to do
-		r.stop()        // nobody waits for other hosts any more
+		r.leader.Halt() // first, so that operations that fail from now on are left to the next leader
+		r.stop()        // cancels requests to other hosts
 		r.leader.Close()
 		h.journals.Unlock()
 	}
@@ -313,7 +315,7 @@ func (p proxyHost) Dial(host, stream string) (net.Conn, error) {
 	return p.h.member.Stream(host, stream, time.Second)
 }
 
-// writeFiles brings the common files in this host's directory up to date.
+// writeFiles updates this host's copies of the replicated files.
 func (h *Hosts) writeFiles() error {
 	for name, quoted := range h.state().Rows[records.TableFiles] {
 		var text string

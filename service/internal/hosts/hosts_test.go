@@ -1,6 +1,6 @@
 //go:build linux
 
-// What hosts agree on, and what each of them makes of it.
+// The secret of the hosts.
 
 package hosts
 

@@ -1,6 +1,6 @@
 //go:build linux
 
-// lease: for how long this host has a part in the service. Its primaries take writes only as long, since afterwards others may take their places.
+// Host leases. A primary accepts writes only while its host has a lease, because a replica may be promoted afterwards.
 
 package hosts
 
@@ -25,12 +25,14 @@ const (
 	hostLease        = 3 * time.Second
 	heartbeatPeriod  = hostLease / 8
 	heartbeatTimeout = hostLease / 4
-	leadershipWindow = hostLease / 6 // for how long a host is sure to lead after the others have confirmed that, which they do two to five times a second
+	// How long leadership is certain after a quorum has confirmed it, which happens two to five times a second.
+	leadershipWindow = hostLease / 6
 )
 
 func (h *Hosts) leasePath() string { return filepath.Join(h.o.Dir, datadir.LeaseFile) }
 
-// renew asks the leading host again and again. newID: a lease that is still running was granted to this host under another ID.
+// renew sends heartbeats to the leader and writes the lease file. newID means that an unexpired lease was granted to
+// this host under another ID.
 func (h *Hosts) renew(newID bool) {
 	self := heartbeat{h.member.ID(), h.describe()}
 	t := time.NewTicker(heartbeatPeriod)
@@ -64,7 +66,8 @@ func (h *Hosts) renew(newID bool) {
 	}
 }
 
-// fenceDeposed fences servers that have been primaries and are not by now. The lease was over, so others may have taken their places, and would not be heard of here.
+// fenceDeposed fences the local servers that are not listed as primaries. Replicas may have been promoted while the
+// lease was expired.
 func (h *Hosts) fenceDeposed(primaries []string) error {
 	nodes, err := h.local.Nodes()
 	if err != nil {
@@ -90,8 +93,8 @@ func (h *Hosts) fenceDeposed(primaries []string) error {
 	return nil
 }
 
-// fence makes a server that is a primary a replica of its own address. Unlike a kill, that keeps the writes which only
-// its memory has, so that it can save them before its next full sync.
+// fence makes a primary a replica of its own address. Unlike killing it, that keeps its unsaved writes, which it can
+// save before its next full sync.
 func (h *Hosts) fence(node string) error {
 	for _, table := range []string{records.TableGroups, records.TableClusters} {
 		for _, text := range h.state().Rows[table] {
@@ -107,7 +110,7 @@ func (h *Hosts) fence(node string) error {
 	return errors.New("the node belongs to no cache")
 }
 
-// heartbeat is what a host says of itself.
+// heartbeat is the request for a lease.
 type heartbeat struct {
 	ID   string
 	Host records.Host
@@ -115,7 +118,7 @@ type heartbeat struct {
 
 var errNotLeading = errors.New("the service currently has no leader")
 
-// requestLease gives the nodes of this host that are primaries.
+// requestLease sends a heartbeat and returns the primaries on this host.
 func (h *Hosts) requestLease(self *heartbeat) (primaries []string, err error) {
 	if h.member.Leads() {
 		return h.grant(self)
@@ -145,7 +148,8 @@ func (h *Hosts) requestLease(self *heartbeat) (primaries []string, err error) {
 	return primaries, json.NewDecoder(resp.Body).Decode(&primaries)
 }
 
-// grant has the Service answer, if it is here. Without a word from the others that this host leads it gives no leases, not even to itself: the next leader counts on that.
+// grant handles a heartbeat on the leader. It grants a lease, even to this host, only if a quorum has just confirmed
+// the leadership. The next leader relies on that.
 func (h *Hosts) grant(of *heartbeat) ([]string, error) {
 	h.mu.Lock()
 	r := h.term
@@ -156,7 +160,7 @@ func (h *Hosts) grant(of *heartbeat) ([]string, error) {
 	return r.leader.Heartbeat(of.ID, of.Host)
 }
 
-// agentRoutes are for other hosts.
+// agentRoutes returns the RPC handlers for other hosts.
 func (h *Hosts) agentRoutes() http.Handler {
 	m := http.NewServeMux()
 	m.Handle("/", h.agent.routes())
@@ -171,7 +175,7 @@ func (h *Hosts) agentRoutes() http.Handler {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return
 		}
-		_ = json.NewEncoder(w).Encode(primaries) // who has left asks again
+		_ = json.NewEncoder(w).Encode(primaries) // a caller that has disconnected retries
 	})
 	return m
 }

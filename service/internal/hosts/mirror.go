@@ -1,6 +1,7 @@
 //go:build linux
 
-// mirror: what is no record and must outlive the host that leads. Each host copies snapshots, events and metrics from the others.
+// Mirroring: every host copies the snapshots, events and metrics, which are not in the Raft log but must survive the
+// leader.
 
 package hosts
 
@@ -24,16 +25,17 @@ import (
 
 const mirrorPeriod = 5 * time.Second
 
-// journalFiles are what the leading host writes all the time. So are metrics, which is a directory.
+// journalFiles are the files that the leader keeps writing, apart from the directory of metrics.
 var journalFiles = []string{"events", "alarms", "alarms-history", "activities"}
 
 const (
-	metricsPause = 50 * time.Second // after new metrics, which come each minute: there is a file for each node and day, and their list is long
+	// After new metrics, which arrive once a minute; listing a file per node and day is expensive.
+	metricsPause = 50 * time.Second
 )
 
-// mirror runs until the host's part ends.
+// mirror runs until Close.
 func (h *Hosts) mirror() {
-	var measured, expired time.Time // when metrics came, and old ones were removed
+	var measured, expired time.Time // when metrics were last copied, and last expired
 	for {
 		h.pause(mirrorPeriod)
 		if h.ctx.Err() != nil {
@@ -64,10 +66,10 @@ func (h *Hosts) mirror() {
 	}
 }
 
-// copySnapshots brings those that this host has not, and removes those that are on record no more.
+// copySnapshots fetches the snapshots that this host lacks, and removes those that have been deleted.
 func (h *Hosts) copySnapshots() (err error) {
 	a, dir := h.state(), filepath.Join(h.o.Dir, "backups")
-	stored, lost := a.Rows[records.TableSnapshots], map[string]bool{} // who does not answer is not waited for again
+	stored, lost := a.Rows[records.TableSnapshots], map[string]bool{} // an unreachable host is tried only once
 	for name, text := range stored {
 		var r records.Snapshot
 		if err := json.Unmarshal(text, &r); err != nil || r.Status != records.StatusAvailable || r.IsComplete(filepath.Join(dir, name)) {
@@ -93,7 +95,8 @@ func (h *Hosts) copySnapshots() (err error) {
 		err = errors.Join(err, failed)
 	}
 	list, none := os.ReadDir(dir)
-	if stored = h.state().Rows[records.TableSnapshots]; stored == nil || none != nil || !h.member.InTouch() || h.member.Leads() { // who leads removes them himself
+	// The leader removes its files itself.
+	if stored = h.state().Rows[records.TableSnapshots]; stored == nil || none != nil || !h.member.InTouch() || h.member.Leads() {
 		return err
 	}
 	for _, d := range list {
@@ -104,7 +107,7 @@ func (h *Hosts) copySnapshots() (err error) {
 	return err
 }
 
-// snapshot copies all files of one, if that host has them. What there is of it here is half done.
+// snapshot copies all files of a snapshot if the remote host has them, and replaces any partial local copy.
 func (o *remoteHost) snapshot(r *records.Snapshot, dir string) (whole bool, err error) {
 	from := filepath.Join("backups", r.Name)
 	list, err := o.List(from)
@@ -125,7 +128,7 @@ func (o *remoteHost) snapshot(r *records.Snapshot, dir string) (whole bool, err 
 	return true, errors.Join(os.RemoveAll(to), os.Rename(part, to))
 }
 
-// copyJournals brings what is new of some. news is how many files had anything.
+// copyJournals updates the local copies of some journals, and returns how many files have changed.
 func (h *Hosts) copyJournals(from *remoteHost, names ...string) (news int, err error) {
 	for _, name := range names {
 		list, err := from.List(name)
@@ -138,7 +141,8 @@ func (h *Hosts) copyJournals(from *remoteHost, names ...string) (news int, err e
 			if err == nil && own.Size() == f.Size && own.ModTime().Equal(f.Time) {
 				continue
 			}
-			if err := h.copyJournal(from, f); err != nil && !errors.Is(err, fs.ErrNotExist) { // a day's file may have gone meanwhile
+			// A day's file may have expired meanwhile.
+			if err := h.copyJournal(from, f); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return news, err
 			}
 			news++
@@ -147,7 +151,7 @@ func (h *Hosts) copyJournals(from *remoteHost, names ...string) (news int, err e
 	return news, nil
 }
 
-// copyJournal brings only what is new of a file whose beginning this host has: nearly all of them just grow.
+// copyJournal fetches only the new end of a file if the local copy is a prefix of it, as is usual.
 func (h *Hosts) copyJournal(from *remoteHost, f machine.FileInfo) error {
 	path := filepath.Join(h.o.Dir, f.Name)
 	own, err := os.ReadFile(path)
@@ -189,7 +193,7 @@ func (h *Hosts) copyJournal(from *remoteHost, f machine.FileInfo) error {
 
 var errIsLeader = errors.New("this host has become the leader of the service")
 
-// writeJournal has f change diaries, unless this host leads: then its Service writes them.
+// writeJournal calls f unless this host is the leader, whose service owns the journals.
 func (h *Hosts) writeJournal(f func() error) error {
 	if !h.journals.TryLock() {
 		return errIsLeader

@@ -23,7 +23,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// counted adds up what a server sends of files.
+// counted counts the bytes of successful responses.
 type counted struct {
 	http.ResponseWriter
 	bytes   *int
@@ -42,8 +42,8 @@ func (c *counted) Write(b []byte) (int, error) {
 	return c.ResponseWriter.Write(b)
 }
 
-// TestDiaries: what grows on the host that leads is copied as it grows, and what begins otherwise is copied anew.
-func TestDiaries(t *testing.T) {
+// TestMirrorJournals: an appended file is copied incrementally, and a rewritten one completely.
+func TestMirrorJournals(t *testing.T) {
 	there, here, sent := t.TempDir(), t.TempDir(), 0
 	routes := newAgent(machine.NewLocal(there, "", hclog.NewNullLogger())).routes()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -58,14 +58,14 @@ func TestDiaries(t *testing.T) {
 	const day = "metrics/shop-001.0001/20270101"
 	for _, step := range []struct {
 		name, text string
-		more       bool // of what is there
+		more       bool // append to the file
 		sent       int
 	}{
 		{day, "minute 1, minute 2, ", false, 20},
 		{day, "minute 3, ", true, 10},
 		{day, "", true, 0},
 		{"events", "a\nb\n", false, 4},
-		{"events", "b\nc\nd\n", false, 6}, // cleared of old ones
+		{"events", "b\nc\nd\n", false, 6}, // old events have expired
 		{"events", "e\n", true, 2},
 		{"alarms", "[1]", false, 3},
 		{"alarms", "[2]", false, 3},
@@ -90,7 +90,7 @@ func TestDiaries(t *testing.T) {
 			t.Errorf("%s with %q: %d bytes came, and here is %q, %v", step.name, text, sent, got, err)
 		}
 	}
-	h.journals.Lock() // this host leads
+	h.journals.Lock() // this host becomes the leader
 	if err := os.WriteFile(filepath.Join(there, "events"), []byte("another one"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -102,8 +102,8 @@ func TestDiaries(t *testing.T) {
 	}
 }
 
-// TestSilentInTheMiddle: a host that falls silent while a file comes from it is not waited for as long as TCP would.
-func TestSilentInTheMiddle(t *testing.T) {
+// TestStalledTransfer: a stalled transfer fails before TCP would time out.
+func TestStalledTransfer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ours, theirs := net.Pipe()
 		defer theirs.Close()

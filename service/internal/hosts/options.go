@@ -1,6 +1,6 @@
 //go:build linux
 
-// Where this host is, whom it joins, and the secret by which hosts know each other.
+// The address and zone of this host, the hosts that it joins, and their shared secret.
 
 package hosts
 
@@ -24,30 +24,30 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// DefaultHostPort is where the hosts of a service reach each other.
+// DefaultHostPort is the port on which the hosts of a service reach each other.
 const DefaultHostPort = 4567
 
 const (
-	hostsDir   = "hosts"     // in the service's directory: what this host has agreed on with the others
+	hostsDir   = "hosts"     // in the service's directory: the Raft log
 	selfFile   = "host.json" // in hostsDir: a HostOptions
-	secretFile = "secret"    // in the service's directory: by it hosts know each other
-	raftGroup  = "service"   // the name under which they do
+	secretFile = "secret"    // in the service's directory: authenticates the hosts
+	raftGroup  = "service"   // the name of their Raft group
 )
 
-// HostOptions say where a host is.
+// HostOptions describe a host. They are stored in selfFile.
 type HostOptions struct {
 	Address string   // host:port, at which the other hosts reach it
 	Zone    string   // its availability zone
-	Join    []string // other hosts, host:port; none: it is the first one
+	Join    []string // other hosts as host:port; empty for the first host
 }
 
-// HasHosts tells whether the service in a directory has had several hosts before.
+// HasHosts reports whether a directory belongs to a multi-host service.
 func HasHosts(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, hostsDir, selfFile))
 	return err == nil
 }
 
-// withPort completes the address of a host.
+// withPort adds the default port to an address that has none.
 func withPort(address string) string {
 	if _, _, err := net.SplitHostPort(address); err == nil || address == "" {
 		return address
@@ -55,7 +55,7 @@ func withPort(address string) string {
 	return net.JoinHostPort(strings.Trim(address, "[]"), strconv.Itoa(DefaultHostPort))
 }
 
-// resolveOptions completes what the caller says by what is remembered.
+// resolveOptions fills in omitted options from the previous start, and stores the result.
 func resolveOptions(o *state.Options, at HostOptions) (HostOptions, error) {
 	at.Address = withPort(at.Address)
 	for i := range at.Join {
@@ -86,7 +86,7 @@ func resolveOptions(o *state.Options, at HostOptions) (HostOptions, error) {
 			at.Address = net.JoinHostPort(quorum.OwnHost([]string{"*"}, at.Join), strconv.Itoa(DefaultHostPort))
 		}
 	}
-	if len(at.Join) == 0 { // one that has not come to join yet must not begin a service of its own
+	if len(at.Join) == 0 { // a host that has not joined yet must not found a service of its own
 		at.Join = old.Join
 	}
 	if at.Zone == "" {
@@ -109,7 +109,7 @@ func resolveOptions(o *state.Options, at HostOptions) (HostOptions, error) {
 	return at, replacing.File(path, string(text), 0o600)
 }
 
-// hostSecret reads the secret, which the first host makes.
+// hostSecret reads the secret. The first host creates it.
 func hostSecret(dir string, first bool) (string, error) {
 	path := filepath.Join(dir, secretFile)
 	text, err := bom.ReadFile(path)

@@ -25,7 +25,7 @@ import (
 // memberOptions describes this host as a Raft member. secret is called for each handshake. grace: previous secrets are
 // accepted until every host has the current one.
 func memberOptions(o *state.Options, at HostOptions, secret func() string, grace bool) (*quorum.Options, error) {
-	address := netip.MustParseAddrPort(at.Address) // placeOfHost has checked that
+	address := netip.MustParseAddrPort(at.Address) // validated by resolveOptions
 	m := &quorum.Options{Group: raftGroup, Within: raftGroup, Dir: filepath.Join(o.Dir, hostsDir), Listen: []string{address.Addr().String()}, Door: int(address.Port()),
 		Join: at.Join, Version: config.Version, Log: o.Log.Named(hostsDir), Begin: records.NewReplicated()}
 	m.Host, m.Port, m.Control, m.Zone = m.Listen[0], m.Door, m.Door, at.Zone
@@ -38,7 +38,7 @@ func memberOptions(o *state.Options, at HostOptions, secret func() string, grace
 	return m, err
 }
 
-// watchSecret follows the file with the secret. One that cannot be read leaves the secret as it is.
+// watchSecret reloads the secret when its file changes. An unreadable file leaves the secret unchanged.
 func (h *Hosts) watchSecret() {
 	reported := ""
 	for h.pause(time.Second); h.ctx.Err() == nil; h.pause(time.Second) {

@@ -1,6 +1,6 @@
 //go:build linux
 
-// remoteHost: another host of the service, as keepers use it. That host's agent does what is asked.
+// remoteHost: implements machine.Machine with requests to another host's agent.
 
 package hosts
 
@@ -26,9 +26,9 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/machine"
 )
 
-// request is what an agent is asked to do with a node's server.
+// request is an RPC to an agent.
 type request struct {
-	Op        string `json:"Do"` // a word of agent.orders
+	Op        string `json:"Do"` // see agent.execute
 	Node      string
 	PID       int           `json:",omitempty"`
 	Args      []string      `json:",omitempty"`
@@ -37,7 +37,7 @@ type request struct {
 	Path      string        `json:",omitempty"` // in the service's directory
 }
 
-// response is the answer.
+// response is the result of a request.
 type response struct {
 	Error string             `json:",omitempty"`
 	PID   int                `json:",omitempty"`
@@ -49,21 +49,22 @@ type response struct {
 	Metrics map[string]float64 `json:"Figures,omitempty"`
 }
 
-// errNoMore says that a file has nothing behind the part that is known of it.
+// errNoMore means that a file has no data beyond the requested offset.
 var errNoMore = errors.New("the file has no further data")
 
-const rpcTimeout = 3 * time.Second // for what a host does at once
+const rpcTimeout = 3 * time.Second // for requests that complete immediately
 
-// remoteHost belongs to one service, and ends with it.
+// remoteHost belongs to one term, whose end cancels its requests.
 type remoteHost struct {
 	h    *Hosts
 	ctx  context.Context
 	id   string      // of the host
-	work string      // where files for it are written
-	lost func() bool // tells that it is not heard of any more; nil: nobody knows
+	work string      // the staging directory for its files
+	lost func() bool // reports whether the host is lost; may be nil
 }
 
-// untilLost gives a context that also ends when a host is lost; lost may be nil. A transfer to a lost host would otherwise wait for a quarter of an hour.
+// untilLost returns a context that is also canceled when lost, which may be nil, returns true. TCP alone would take
+// about 15 minutes to give up.
 func (h *Hosts) untilLost(parent context.Context, lost func() bool) (context.Context, context.CancelFunc) {
 	ctx, stop := context.WithCancel(parent)
 	if lost == nil {
@@ -83,7 +84,8 @@ func (h *Hosts) untilLost(parent context.Context, lost func() bool) (context.Con
 	return ctx, stop
 }
 
-// do has the agent do something that takes no longer than most. A lost host is not waited for: the keeper that asks may have to replace a primary there.
+// do sends a request with a time limit. It gives up when the host is lost, because the calling controller may have to
+// fail over from there.
 func (o *remoteHost) do(what request, limit time.Duration) (*response, error) {
 	ctx, cancel := context.WithTimeout(o.ctx, limit)
 	defer cancel()
@@ -110,7 +112,7 @@ func (o *remoteHost) do(what request, limit time.Duration) (*response, error) {
 	return out, nil
 }
 
-// request gives an answer whose status is good. Its body is the caller's to close. A header is a name and a value.
+// request returns a response with a 2xx status, whose body the caller must close. header alternates names and values.
 func (o *remoteHost) request(ctx context.Context, method, path string, body io.Reader, header ...string) (*http.Response, error) {
 	r, err := http.NewRequestWithContext(ctx, method, "http://"+o.id+path, body)
 	if err != nil {
@@ -138,7 +140,7 @@ func (o *remoteHost) request(ctx context.Context, method, path string, body io.R
 }
 
 func (o *remoteHost) Find(node string) (*machine.Server, error) {
-	out, err := o.do(request{Op: "find", Node: node}, 4*rpcTimeout) // a process that has just begun has to say who it is
+	out, err := o.do(request{Op: "find", Node: node}, 4*rpcTimeout) // a starting process has to write its PID file first
 	if err != nil || out.PID == 0 {
 		return nil, err
 	}
@@ -170,7 +172,7 @@ func (o *remoteHost) Control(node string) (machine.SocketControl, []string, erro
 	return remoteControl{o, node}, out.Has, nil
 }
 
-// remoteControl is a server's desk on another host.
+// remoteControl is the control socket of a server on another host.
 type remoteControl struct {
 	on   *remoteHost
 	node string
@@ -189,12 +191,13 @@ func (d remoteControl) Leave(address string) error {
 func (d remoteControl) Close() {}
 
 func (o *remoteHost) CloseEndpoints(addresses []string) {
-	_, _ = o.do(request{Op: "free", Addresses: addresses}, rpcTimeout) // that host does it by itself when it sees the record go
+	_, _ = o.do(request{Op: "free", Addresses: addresses}, rpcTimeout) // the host also closes them when the record is removed
 }
 
 func (o *remoteHost) StagingDir(node string) string { return filepath.Join(o.work, node) }
 
-// Deliver sends all files that were written, and removes them here. The settings go last: a host that has them has all of them.
+// Deliver sends the staged files and removes them here. The settings are sent last, so a node that has them has all its
+// files.
 func (o *remoteHost) Deliver(node string) error {
 	dir := o.StagingDir(node)
 	var files []string
@@ -256,7 +259,7 @@ func (o *remoteHost) Fetch(node, name, to string) error {
 	return o.copy(filepath.Join("nodes", node, name), to)
 }
 
-// copy brings any file of that host's service.
+// copy fetches a file from the remote service's directory.
 func (o *remoteHost) copy(path, to string) error {
 	resp, err := o.get(path)
 	if err != nil {
@@ -266,7 +269,8 @@ func (o *remoteHost) copy(path, to string) error {
 	return datadir.WriteFrom(resp.Body, resp.ContentLength, to)
 }
 
-// get begins to read a file of that host's service. The transfer ends with an error when the host is lost, or is silent for a while.
+// get starts reading a file from the remote service's directory. The transfer fails if the host is lost or the stream
+// is idle for too long.
 func (o *remoteHost) get(path string, header ...string) (*http.Response, error) {
 	ctx, stop := o.h.untilLost(o.ctx, o.lost)
 	late := time.AfterFunc(transferIdleTimeout, stop)
@@ -280,9 +284,9 @@ func (o *remoteHost) get(path string, header ...string) (*http.Response, error) 
 	return resp, nil
 }
 
-const transferIdleTimeout = 10 * time.Second // with a transfer from which nothing comes
+const transferIdleTimeout = 10 * time.Second // for a transfer without any data
 
-// incoming is a file on its way from another host. It ends when nothing comes for a while.
+// incoming is the body of a download with an idle timeout.
 type incoming struct {
 	watched
 	late *time.Timer
@@ -337,7 +341,7 @@ type remoteProcess struct {
 	how   string // read after ended
 }
 
-// watch has the end of a process known here as soon as its host knows.
+// watch long-polls the remote host for the exit of a process.
 func (o *remoteHost) watch(node string, pid int) *machine.Server {
 	p := &remoteProcess{on: o, node: node, pid: pid, ended: make(chan struct{})}
 	engine.Go("process of "+node, o.h.log, func() {
@@ -362,7 +366,7 @@ func (o *remoteHost) watch(node string, pid int) *machine.Server {
 	return &machine.Server{PID: pid, Handle: p}
 }
 
-const maxAwait = time.Minute // after which is asked anew
+const maxAwait = time.Minute // the duration of one long poll
 
 func (p *remoteProcess) Ended() <-chan struct{} { return p.ended }
 
@@ -384,7 +388,7 @@ func (p *remoteProcess) Kill() { p.end(0) }
 
 func (p *remoteProcess) Stop(timeout time.Duration) { p.end(timeout) }
 
-// end returns when the process is gone, or its host does not answer.
+// end returns when the process has exited or its host does not respond.
 func (p *remoteProcess) end(timeout time.Duration) {
 	if _, err := p.on.do(request{Op: "stop", Node: p.node, PID: p.pid, Timeout: timeout}, timeout+4*rpcTimeout); err != nil {
 		p.on.h.log.Warn("cannot stop a server on another host", "node", p.node, "error", err)
@@ -399,7 +403,7 @@ func (p *remoteProcess) end(timeout time.Duration) {
 
 func (p *remoteProcess) Shutdown() bool {
 	_, err := p.on.do(request{Op: "shutdown", Node: p.node, PID: p.pid}, rpcTimeout)
-	if err != nil && !errors.Is(err, machine.ErrUnreachable) { // the agent is of a version without this order
+	if err != nil && !errors.Is(err, machine.ErrUnreachable) { // the agent of an earlier release lacks this request
 		p.Stop(time.Minute)
 	}
 	return err == nil

@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// TestRemovalFromALostHost: a keeper that has a host remove a node goes on when the host is lost, and not when the removal should have been over.
+// TestRemovalFromALostHost: a removal fails as soon as the host is lost, not at its timeout.
 func TestRemovalFromALostHost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ours, theirs := net.Pipe()

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Connections between hosts: all of them come in at one port.
+// Streams between hosts, which share one port.
 
 package hosts
 
@@ -15,14 +15,14 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/proxy"
 )
 
-// What the connections between hosts are for; some are followed by more words.
+// The names of streams. streamNode is followed by a node's ID.
 const (
 	streamAPI  = "api"
 	streamRPC  = "orders"
 	streamNode = "node "
 )
 
-// acceptStream gets the connections that other hosts make.
+// acceptStream dispatches an incoming stream by its name.
 func (h *Hosts) acceptStream(what string, conn net.Conn) {
 	select {
 	case <-h.opened:
@@ -42,7 +42,7 @@ func (h *Hosts) acceptStream(what string, conn net.Conn) {
 	}
 }
 
-// toNode connects another host to a server's own socket.
+// toNode connects a stream to a local server's Unix socket.
 func (h *Hosts) toNode(node string, conn net.Conn) {
 	if checkNodeName(node) != nil {
 		conn.Close()
@@ -56,7 +56,7 @@ func (h *Hosts) toNode(node string, conn net.Conn) {
 	proxy.Splice(conn, to)
 }
 
-// transport makes connections to hosts, by their ids, for one kind of stream.
+// transport returns an HTTP transport that dials one kind of stream, with host IDs as host names.
 func (h *Hosts) transport(what string) *http.Transport {
 	return &http.Transport{
 		MaxIdleConnsPerHost: 8, IdleConnTimeout: 30 * time.Second, DisableCompression: true,
@@ -67,7 +67,7 @@ func (h *Hosts) transport(what string) *http.Transport {
 	}
 }
 
-// streamListener is a net.Listener for connections that came at the hosts' one port.
+// streamListener is a net.Listener for one kind of stream.
 type streamListener struct {
 	at    string
 	conns chan net.Conn

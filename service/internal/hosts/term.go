@@ -1,6 +1,6 @@
 //go:build linux
 
-// reign: the time for which this host leads. Records are changed through it, and other hosts are reached.
+// term: one period of this host as the leader. It implements state.Fleet.
 
 package hosts
 
@@ -22,28 +22,30 @@ type term struct {
 	h      *Hosts
 	number uint64
 	leader Leader
-	failed atomic.Bool // a change has failed: what this host has in memory may not be what is agreed
+	failed atomic.Bool // a commit has failed, so the records in memory may differ from the log
 	ctx    context.Context
 	stop   context.CancelFunc
 
-	mu            sync.Mutex // guards what follows
+	mu            sync.Mutex // guards the fields below
 	lastHeartbeat map[string]time.Time
-	seen          map[string]bool // who was heard of in this reign
+	seen          map[string]bool // the hosts that have sent a heartbeat in this term
 	machines      map[string]machine.Machine
 }
 
-// newTerm assumes that the host which led before has heard of all others until now.
+// newTerm assumes that the previous leader has granted leases to all hosts until now.
 func newTerm(h *Hosts) *term {
 	r := &term{h: h, number: h.state().Term + 1, lastHeartbeat: map[string]time.Time{}, seen: map[string]bool{}, machines: map[string]machine.Machine{}}
 	r.ctx, r.stop = context.WithCancel(context.Background())
 	for _, m := range h.state().Hosts.Members {
-		r.lastHeartbeat[m.ID] = time.Now().Add(time.Second / 4) // nobody votes for another one as long as that may give leases, but clocks differ
+		// No leader is elected while the previous one may grant leases; this allows for clock drift.
+		r.lastHeartbeat[m.ID] = time.Now().Add(time.Second / 4)
 	}
 	return r
 }
 
-// inheritLeases finds out when the host that led before gave its last leases. If that host was lost, it is missed as early as any other, and not a whole lease after this reign began.
-// Hosts that are there get the time to say so.
+// inheritLeases determines when the previous leader can last have granted a lease. If its host was lost, that is then
+// detected as early as for any other host, not a full lease after this term began. Live hosts get time for one
+// heartbeat.
 func (r *term) inheritLeases() {
 	last, known := r.h.member.Deposed()
 	if !known {
@@ -62,7 +64,8 @@ func (r *term) inheritLeases() {
 	}
 }
 
-// write changes records on all hosts. After an error nobody knows whether they are changed, so the service begins anew.
+// write commits rows through Raft. After an error their outcome is unknown, so the term ends and the records are
+// reloaded.
 func (r *term) write(rows ...records.Row) error {
 	if r.failed.Load() {
 		return records.ErrDeposed
@@ -74,7 +77,7 @@ func (r *term) write(rows ...records.Row) error {
 	return nil
 }
 
-// Machine is the host with an id.
+// Machine implements state.Fleet.
 func (r *term) Machine(id string) machine.Machine {
 	if id == r.h.member.ID() {
 		return r.h.local
@@ -87,13 +90,13 @@ func (r *term) Machine(id string) machine.Machine {
 	return r.machines[id]
 }
 
-// Lost tells that a host has not been heard of for so long that its lease is over: none of its primaries takes writes.
+// Lost reports whether the lease of a host has expired, so that none of its primaries accepts writes.
 func (r *term) Lost(id string) bool { return r.sinceHeartbeat(id) > hostLease+clockDrift }
 
-// clockDrift allows for clocks that run at different speeds: far more than real ones do.
+// clockDrift is a generous allowance for clocks that run at different rates.
 const clockDrift = hostLease / 50
 
-// sinceHeartbeat is for how long a host has not been heard of.
+// sinceHeartbeat returns the time since the last heartbeat of a host.
 func (r *term) sinceHeartbeat(id string) time.Duration {
 	if id == r.h.member.ID() {
 		return 0
@@ -112,7 +115,8 @@ func (r *term) RecordHeartbeat(id string) {
 	}
 }
 
-// Late tells that a host has missed renewals. It is asked nothing then: that would likely time out, and delay the moment at which it counts as silent.
+// Late reports whether a host has missed heartbeats. It is not sent requests then, because their timeouts would delay
+// the failover.
 func (r *term) Late(id string) bool {
 	if id == r.h.member.ID() {
 		return false

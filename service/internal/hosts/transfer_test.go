@@ -18,8 +18,8 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// TestClearOut: data that was prepared here goes when another host leads.
-func TestClearOut(t *testing.T) {
+// TestRemoveStaging: staged data is removed when another host becomes the leader.
+func TestRemoveStaging(t *testing.T) {
 	h := &Hosts{o: state.Options{Dir: t.TempDir()}}
 	for _, dir := range []string{"moments/new", "outgoing/new-001", "gone-1/moments/old", "backups/monday"} {
 		if err := os.MkdirAll(filepath.Join(h.o.Dir, dir), 0o700); err != nil {
@@ -33,12 +33,12 @@ func TestClearOut(t *testing.T) {
 	}
 }
 
-// TestHostLostWithAFile: who sends a file to a host that is lost, or gets one from there, hears of that as soon as it is known.
-func TestHostLostWithAFile(t *testing.T) {
+// TestHostLostDuringTransfer: uploads and downloads fail as soon as the host is lost.
+func TestHostLostDuringTransfer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, begun := &Hosts{log: hclog.NewNullLogger()}, time.Now()
 		h.rpc = &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) {
-			ours, theirs := net.Pipe() // from which nobody reads
+			ours, theirs := net.Pipe() // never read
 			context.AfterFunc(t.Context(), func() { theirs.Close() })
 			return ours, nil
 		}}

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// Of memcached's binary protocol.
+// Constants of the binary protocol.
 const (
 	binaryHeader   = 24
 	binaryRequest  = 0x80

@@ -1,6 +1,6 @@
 //go:build linux
 
-// link: the service's own connection to a server, over a unix socket in the node's directory.
+// Conn: the service's connection to a server, over a Unix socket in the node's directory.
 
 package machine
 
@@ -24,7 +24,7 @@ import (
 // ServiceUser is the ACL user of the service and of replicas.
 const ServiceUser = "cachesrv-service"
 
-// WithSocketPath calls dial with a path to a unix socket in dir that is short enough for the system, however long dir is.
+// WithSocketPath calls dial with a path to a Unix socket in dir that fits the length limit, however long dir is.
 func WithSocketPath(dir, socket string, dial func(path string) error) error {
 	d, err := os.Open(dir)
 	if err != nil {
@@ -47,10 +47,11 @@ func Dial(on Machine, node string) (*Conn, error) {
 	return &Conn{conn, bufio.NewReader(conn)}, nil
 }
 
-// ReplyError is what a server answers instead of doing something.
+// ReplyError is an error reply of a server.
 type ReplyError = resp.Refusal
 
-// Do sends a command and gives its reply, which must be a single value. After an error that is no replyError the link is of no more use.
+// Do sends a command and returns its reply, which must be a scalar. After any error other than a ReplyError, the
+// connection must be closed.
 func (l *Conn) Do(timeout time.Duration, words ...string) (string, error) {
 	reply, err := l.Reply(timeout, words...)
 	switch reply := reply.(type) {
@@ -64,7 +65,7 @@ func (l *Conn) Do(timeout time.Duration, words ...string) (string, error) {
 	return "", resp.ErrStrange
 }
 
-// Reply is do for replies of any kind.
+// Reply is like Do, for replies of any type.
 func (l *Conn) Reply(timeout time.Duration, words ...string) (any, error) {
 	if err := l.Socket.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return nil, err
@@ -90,7 +91,7 @@ func (l *Conn) line() (string, error) {
 	return line, nil
 }
 
-// RequestTimeout is for an answer on which it depends what a caller may do.
+// RequestTimeout is the timeout of requests that an API action depends on.
 const RequestTimeout = 10 * time.Second
 
 // Usage is the memory of one server, in bytes.
@@ -99,7 +100,7 @@ type Usage struct {
 	Dataset int64 // the part of it that moves with the keys
 }
 
-// Usage asks a server of either engine.
+// Usage returns the memory usage of a Redis server.
 func (l *Conn) Usage() (Usage, error) {
 	text, err := l.Do(RequestTimeout, "INFO", "memory")
 	used := InfoNumber(text, "used_memory")
@@ -118,14 +119,14 @@ func InfoNumber(info, name string) int64 {
 // PollTimeout is the timeout of requests that poll a node.
 const PollTimeout = time.Second
 
-// families gives nil if the server does not tell all.
+// families returns the commands of each ACL category, or nil after an error.
 func (l *Conn) families() metrics.Families {
 	families := metrics.Families{}
 	for _, category := range metrics.Categories {
 		reply, err := l.Reply(PollTimeout, "ACL", "CAT", category)
 		list, is := reply.([]any)
 		if err != nil || !is {
-			return nil // the next reading finds out whether the link still works
+			return nil // the next poll detects a broken connection
 		}
 		names := make([]string, len(list))
 		for i := range list {
@@ -136,7 +137,7 @@ func (l *Conn) families() metrics.Families {
 	return families
 }
 
-// stats gives what memcached's command of that name does.
+// stats returns the reply to Memcached's stats command.
 func (l *Conn) stats(timeout time.Duration) (lines []string, err error) {
 	if err := l.Socket.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return nil, err
@@ -158,7 +159,7 @@ func (l *Conn) stats(timeout time.Duration) (lines []string, err error) {
 	}
 }
 
-// LineOf is the line of INFO that begins with a name.
+// LineOf returns the line of INFO that starts with name, or "".
 func LineOf(text, name string) string {
 	for line := range strings.Lines(text) {
 		if strings.HasPrefix(line, name) {

@@ -17,37 +17,37 @@ func (s *Info) Fenced(c *records.Cache, n *records.Node) bool {
 	return s.Replica && s.Primary == c.HostPort(n.Address)
 }
 
-// AheadOf reports whether a replica has more of a primary's history than that has. A higher offset alone does not show
-// it: a former primary may have writes of its own beyond the failover.
+// AheadOf reports whether a replica has more of a primary's history than the primary itself. A higher offset alone does
+// not prove it: a former primary may have writes of its own beyond the failover.
 func (s *Info) AheadOf(primary *Info, inSync bool) bool {
 	descends := s.PrevReplID == primary.ReplID && primary.Offset <= s.PrevOffset
 	return s.Offset > primary.Offset && (inSync || primary.Offset == 0 || s.ReplID == primary.ReplID || descends)
 }
 
-// Info is what a server last said of itself; the zero value, if it did not answer.
+// Info is the last reported state of a server. It is the zero value if the server did not respond.
 type Info struct {
 	Responding  bool
 	Loading     bool
 	Replica     bool
 	Primary     string // host:port that it follows
-	InSync      bool   // the link to the primary is up, and all data was copied
+	InSync      bool   // the link to the primary is up, and the full sync is complete
 	FullSync    bool
 	Unfit       bool  // a replica that must not be promoted, as when it cannot apply a write
-	FailingOver bool  // it is handing its role over
+	FailingOver bool  // a FAILOVER is in progress
 	Cluster     bool  // it is in cluster mode
-	Writable    bool  // in cluster mode: it takes writes, and can become part of another cluster
-	Candidates  int64 // in cluster mode: replicas that could take over
-	Voters      int64 // in cluster mode: nodes that decide together; 0: the server runs an older program, which does not say
-	HasQuorum   bool  // in cluster mode: what it says of the cluster is what the nodes have decided
-	Fenceable   bool  // memcached: it obeys lease-file
+	Writable    bool  // cluster mode: it accepts writes, and can join another cluster
+	Candidates  int64 // cluster mode: the number of failover candidates
+	Voters      int64 // cluster mode: the number of Raft voters; 0 from an earlier release
+	HasQuorum   bool  // cluster mode: its view of the cluster is current
+	Fenceable   bool  // Memcached: it supports lease-file
 	Offset      int64
-	Loads       int64 // how often it has read its settings; 0: the server runs an older program, which does not say
+	Loads       int64 // how often it has loaded its settings; 0 from an earlier release
 
-	GroupStatus string // in cluster mode: group_status; "": the server runs an older program
+	GroupStatus string // cluster mode: group_status; "" from an earlier release
 	GroupReason string
 
 	ReplID     string // replication ID
-	PrevReplID string // the ID before the last failover, which is valid up to formerEnd
+	PrevReplID string // the ID before the last failover, valid up to PrevOffset
 	PrevOffset int64
 }
 

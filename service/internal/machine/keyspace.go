@@ -8,7 +8,7 @@ import "strings"
 
 const OnlyDatabaseZero = "databases other than 0 contain keys, and cluster mode supports only database 0"
 
-// UsesOtherDatabases tells whether INFO's section keyspace names another database than 0.
+// UsesOtherDatabases reports whether the keyspace section of INFO lists a database other than 0.
 func UsesOtherDatabases(keyspace string) bool {
 	for line := range strings.Lines(keyspace) {
 		if strings.HasPrefix(line, "db") && !strings.HasPrefix(line, "db0:") {

@@ -1,6 +1,6 @@
 //go:build linux
 
-// localHost: this host, as keepers use it.
+// Local: implements Machine for this host.
 
 package machine
 
@@ -160,7 +160,7 @@ func (h *Local) stop(node string) error {
 	return err
 }
 
-// localControl is a server's desk on this host.
+// localControl is the control socket of a local server.
 type localControl struct {
 	*sockets.Client
 	h *Local
@@ -174,18 +174,19 @@ func (d *localControl) Listen(address string) error {
 	return d.Client.Listen(address, socket)
 }
 
-// endpoints are the listening sockets of endpoints on this host. A socket stays open as long as its cache is there: while no server accepts, clients wait instead of being refused.
+// endpoints holds the listening sockets of this host. A socket stays open as long as its cache exists, so that clients
+// wait instead of being refused while no server accepts.
 type endpoints struct {
 	log hclog.Logger
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	open    map[string]*os.File
-	refused map[string]bool // which has been logged
+	refused map[string]bool // addresses whose failure has been logged
 }
 
 var ErrNotOpen = errors.New("cannot listen on the address: retrying")
 
-// Listen gives the socket of an address. It is the endpoints' to close.
+// Listen returns the socket of an address, opening it if necessary. The caller must not close it.
 func (e *endpoints) Listen(address string) (*os.File, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -209,13 +210,13 @@ func (e *endpoints) Listen(address string) (*os.File, error) {
 	return nil, ErrNotOpen
 }
 
-// add takes over sockets that a server had.
+// add adopts the sockets of a running server.
 func (e *endpoints) add(found map[string]*os.File) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for address, socket := range found {
 		if e.open[address] != nil {
-			socket.Close() // the same one, from another server
+			socket.Close() // a duplicate from another server
 			continue
 		}
 		e.open[address] = socket
@@ -234,7 +235,7 @@ func (e *endpoints) close(addresses []string) {
 	}
 }
 
-// Path is where a file of the service's directory lies.
+// Path resolves a path within the service's directory.
 func (h *Local) Path(name string) (string, error) {
 	if !filepath.IsLocal(name) {
 		return "", fmt.Errorf("invalid file name %q", name)
@@ -242,7 +243,7 @@ func (h *Local) Path(name string) (string, error) {
 	return filepath.Join(h.dir, name), nil
 }
 
-// List gives the files below a directory of the service's, which may not be there.
+// List implements Machine. A missing directory has no files.
 func (h *Local) List(name string) (list []FileInfo, err error) {
 	dir, err := h.Path(name)
 	if err != nil {
@@ -250,14 +251,14 @@ func (h *Local) List(name string) (list []FileInfo, err error) {
 	}
 	err = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil // by now
+			return nil // removed meanwhile
 		}
 		if err != nil || !d.Type().IsRegular() {
 			return err
 		}
 		info, err := d.Info()
 		if err == nil {
-			rel, _ := filepath.Rel(dir, path) // it is below
+			rel, _ := filepath.Rel(dir, path) // path is below dir
 			list = append(list, FileInfo{rel, info.Size(), info.ModTime()})
 		}
 		return nil

@@ -1,6 +1,6 @@
 //go:build linux
 
-// machine: where a node's server runs, and all that its keeper does there.
+// Machine: what a controller needs from the host of a node.
 
 package machine
 
@@ -10,59 +10,59 @@ import (
 	"time"
 )
 
-// Machine is this host, or another one of the service. Its methods may be called from several goroutines.
+// Machine is a local or remote host. It is safe for concurrent use.
 type Machine interface {
-	// Find gives the server of a node that runs already; nil: none does.
+	// Find returns the running server of a node, or nil.
 	Find(node string) (*Server, error)
-	// Launch starts one in the node's directory, with the settings that lie there.
+	// Launch starts a server with the settings in the node's directory.
 	Launch(node string, args ...string) (*Server, error)
-	// Outdated tells whether a server runs another program than the one that is installed now.
+	// Outdated reports whether a server runs another binary than the installed one.
 	Outdated(p *Server) bool
-	// Dial connects to a node's server as only the service can.
+	// Dial connects to the Unix socket of a node's server.
 	Dial(node string) (net.Conn, error)
-	// Control is where the server is handed addresses to listen at. It tells those that it has.
+	// Control connects to the socket through which a server is given listeners, and returns the addresses that it has.
 	Control(node string) (d SocketControl, has []string, err error)
-	// CloseEndpoints closes the addresses of endpoints, which nobody is to listen at any more.
+	// CloseEndpoints closes the listening sockets of endpoints that no longer exist.
 	CloseEndpoints(addresses []string)
 
-	// StagingDir is a directory of this host in which the files of a node are written, and deliver brings them to where its server looks.
+	// StagingDir returns the local directory in which a node's files are written. Deliver moves them to its host.
 	StagingDir(node string) string
 	Deliver(node string) error
-	// Read gives a small file of a node, and fetch copies a large one.
+	// Read returns a small file of a node, and Fetch copies a large one.
 	Read(node, name string) ([]byte, error)
 	Fetch(node, name, to string) error
-	// ReadAt gives up to so many bytes of a file from an offset on, and how long that is.
+	// ReadAt returns up to limit bytes of a node's file from an offset, and the size of the file.
 	ReadAt(node, name string, from int64, limit int) (text []byte, size int64, err error)
 	// List returns the files below a path in the service's directory.
 	List(path string) ([]FileInfo, error)
-	// Metrics are what it says of its processors and memory, as metrics want them.
+	// Metrics returns the host's CPU and memory counters.
 	Metrics() (map[string]float64, error)
-	// Nodes are all that have a directory there.
+	// Nodes returns the nodes that have a directory on the host.
 	Nodes() ([]string, error)
-	// Quarantine ends the server of a node that no cache has on this host, and moves its data aside.
+	// Quarantine stops the server of an orphaned node and moves its data to lost/.
 	Quarantine(node string) error
-	// Remove ends the server of a node that is gone, and deletes its data.
+	// Remove stops the server of a node and deletes its data.
 	Remove(node string) error
 }
 
-// Server is a process, which may be another host's.
+// Server is a local or remote process.
 type Server struct {
 	PID int
 	Handle
 }
 
-// Handle is what process.Process can do.
+// Handle has the methods of process.Process that controllers use.
 type Handle interface {
 	Alive() bool
-	Ended() <-chan struct{} // closed when the process is gone, for certain
+	Ended() <-chan struct{} // closed when the process has certainly exited
 	How() string
 	Kill()
 	Stop(timeout time.Duration)
-	Shutdown() bool // asks for an orderly exit without waiting; false: the request may not have arrived
+	Shutdown() bool // requests a clean exit without waiting; false if the request may have been lost
 	Reload()
 }
 
-// Alive tells that the process was there a moment ago. There may be none.
+// Alive reports whether the process is running, as far as is known. p may be nil.
 func (p *Server) Alive() bool { return p != nil && p.Handle.Alive() }
 
 type SocketControl interface {
@@ -71,12 +71,12 @@ type SocketControl interface {
 	Close()
 }
 
-// FileInfo is one in a directory that was asked for.
+// FileInfo describes a file in the result of List.
 type FileInfo struct {
-	Name string // below it
+	Name string // relative to the listed path
 	Size int64
 	Time time.Time
 }
 
-// ErrUnreachable says that a host may have done what it was asked, or not.
+// ErrUnreachable means that a request to a host may or may not have been executed.
 var ErrUnreachable = errors.New("another host does not respond")

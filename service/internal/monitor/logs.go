@@ -1,6 +1,7 @@
 //go:build linux
 
-// Log delivery: the slow log and the log of each redis, as files that stand for CloudWatch's log groups.
+// Log delivery: the slow log and engine log of each Redis node are written to files that represent CloudWatch log
+// groups.
 
 package monitor
 
@@ -30,7 +31,7 @@ const (
 	engineLogBatch = 1 << 20 // bytes
 )
 
-// DeliverLogs looks for new lines every few seconds.
+// DeliverLogs polls for new log entries until the service stops.
 func DeliverLogs(s *state.State) {
 	tick := time.NewTicker(logPeriod)
 	defer tick.Stop()
@@ -56,14 +57,14 @@ func DeliverLogs(s *state.State) {
 	}
 }
 
-// deliverCacheLogs tries all nodes of a cache, and gives the last error.
+// deliverCacheLogs delivers the logs of all nodes of a cache, and returns the last error.
 func deliverCacheLogs(s *state.State, c *records.Cache) (failed error) {
 	if len(c.Logs) == 0 {
 		return nil
 	}
 	for _, sh := range c.Shards {
 		for _, n := range sh.Nodes {
-			if s.HostLate(n.Host) { // asking would hold up the logs of all others
+			if s.HostLate(n.Host) { // a timeout would delay the logs of all other nodes
 				failed = machine.ErrUnreachable
 				continue
 			}
@@ -77,10 +78,10 @@ func deliverCacheLogs(s *state.State, c *records.Cache) (failed error) {
 
 // progress is how far a node's logs have been delivered.
 type progress struct {
-	Node   time.Time // when that was made: another one may have its name
-	Offset int64     // in the log
-	Server string    // the process whose slow log it was
-	Slow   int64     // entries of it
+	Node   time.Time // the node's creation time, since names are reused
+	Offset int64     // in the engine log
+	Server string    // the process to which Slow refers
+	Slow   int64     // the ID of the next slow log entry
 }
 
 func deliverNode(s *state.State, c *records.Cache, n *records.Node, from logs.Source) error {
@@ -123,7 +124,7 @@ func deliverNode(s *state.State, c *records.Cache, n *records.Node, from logs.So
 	return nil
 }
 
-// engineLines gives the whole lines behind the offset. A log that was begun anew is read from its start.
+// engineLines returns the complete lines after the offset. A log that has been truncated is read from its start.
 func engineLines(s *state.State, n *records.Node, p *progress, from logs.Source, asJSON bool) (lines []byte, err error) {
 	text, size, err := s.MachineOf(n.Host).ReadAt(n.ID, "log", p.Offset, engineLogBatch)
 	if errors.Is(err, os.ErrNotExist) {
@@ -138,7 +139,7 @@ func engineLines(s *state.State, n *records.Node, p *progress, from logs.Source,
 	}
 	end := bytes.LastIndexByte(text, '\n') + 1
 	if end == 0 && len(text) == engineLogBatch {
-		end = len(text) // a line without an end
+		end = len(text) // an overlong line
 	}
 	p.Offset += int64(end)
 	for line := range strings.Lines(string(text[:end])) {
@@ -147,7 +148,7 @@ func engineLines(s *state.State, n *records.Node, p *progress, from logs.Source,
 	return lines, nil
 }
 
-// slowLines gives the newest entries. A server that does not answer has none.
+// slowLines returns the new slow log entries, or none if the server does not respond.
 func slowLines(s *state.State, c *records.Cache, n *records.Node, p *progress, from logs.Source, asJSON bool) (lines []byte) {
 	l, err := s.DialNode(c, n.ID, machine.PollTimeout)
 	if err != nil {

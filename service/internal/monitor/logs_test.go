@@ -25,7 +25,7 @@ func (l *logHost) ReadAt(_, _ string, from int64, _ int) ([]byte, int64, error) 
 	return []byte(l.text[from:]), int64(len(l.text)), nil
 }
 
-// TestLogsOfLostHost: a host that has missed renewals is not asked for logs, since all others would wait for its answer.
+// TestLogsOfLostHost: a host that has missed heartbeats is skipped, so that it does not delay the others.
 func TestLogsOfLostHost(t *testing.T) {
 	c := &records.Cache{ID: "shop", Group: true, Shards: []*records.Shard{{ID: "0001", Primary: "shop-001", Nodes: []*records.Node{{ID: "shop-001", Host: "1"}, {ID: "shop-002", Host: "2"}}}}, CacheSpec: records.CacheSpec{Engine: records.EngineRedis, Logs: []records.LogDelivery{{Log: "engine-log", Group: "ours"}}}}
 	s, fleet := statetest.WithHosts(t, statetest.TwoZones, c)

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Readings of all nodes for their metrics, every minute, over connections of their own: those of the keepers are the keepers'.
+// Collecting the metrics of all nodes every minute, over connections that are separate from the controllers'.
 
 package monitor
 
@@ -16,14 +16,14 @@ import (
 	"github.com/cachesrv/cachesrv/service/metrics"
 )
 
-// collector belongs to the goroutine that observes.
+// collector is used only by the goroutine of CollectMetrics.
 type collector struct {
 	s        *state.State
 	links    map[string]*machine.Conn // by node
 	recorder *metrics.Recorder
 }
 
-// CollectMetrics reads the figures of all nodes at each full minute, and does what follows from them.
+// CollectMetrics reads the metrics of all nodes at each full minute, evaluates the alarms, and calls then.
 func CollectMetrics(s *state.State, then func(now time.Time)) {
 	o := &collector{s, map[string]*machine.Conn{}, metrics.NewRecorder(s.Metrics)}
 	defer func() {
@@ -50,7 +50,7 @@ func CollectMetrics(s *state.State, then func(now time.Time)) {
 	}
 }
 
-// sample is a node, and what became of asking it.
+// sample is the outcome of polling one node.
 type sample struct {
 	cache *records.Cache
 	node  *records.Node
@@ -58,7 +58,7 @@ type sample struct {
 	metrics.Reading
 }
 
-// readings asks all servers at once, so that those that hang do not hold up the others. One that does not answer in time is left out.
+// readings polls all servers concurrently, and omits those that do not respond in time.
 func (o *collector) readings() (list []metrics.Reading) {
 	caches := o.s.Caches()
 	var nodes []*sample
@@ -66,14 +66,14 @@ func (o *collector) readings() (list []metrics.Reading) {
 		for _, sh := range c.Shards {
 			for _, n := range sh.Nodes {
 				if c.Kind().Partitioned && n.ID != sh.Primary {
-					continue // a standby has the number of its primary
+					continue // a standby has the same node number as its primary
 				}
 				nodes = append(nodes, &sample{c, n, o.links[n.ID], metrics.Reading{Node: MetricNode(c, sh, n)}})
 				delete(o.links, n.ID)
 			}
 		}
 	}
-	for _, l := range o.links { // of nodes that are gone
+	for _, l := range o.links { // of removed nodes
 		l.Socket.Close()
 	}
 	clear(o.links)
@@ -101,7 +101,7 @@ func (o *collector) readings() (list []metrics.Reading) {
 		host := a.node.Host
 		if _, known := machines[host]; !known {
 			figures, err := o.s.MachineOf(host).Metrics()
-			if err != nil { // its nodes have all other metrics
+			if err != nil { // its nodes still get their other metrics
 				o.s.Log.Debug("cannot read a host's metrics", "host", host, "error", err)
 			}
 			machines[host] = figures
@@ -143,13 +143,13 @@ func MetricNode(c *records.Cache, sh *records.Shard, n *records.Node) metrics.No
 	return metrics.Node{Cluster: n.ID, Number: "0001"}
 }
 
-// read asks over the connection that there is, or over a new one. After an error there is none.
+// read polls over the existing connection, or a new one. After an error, a has no connection.
 func (a *sample) read(on machine.Machine) (err error) {
 	if a.link != nil {
 		if err := a.ask(); err == nil {
 			return nil
 		}
-		a.link.Socket.Close() // the server may have been started anew
+		a.link.Socket.Close() // the server may have restarted
 	}
 	if a.link, err = machine.Connect(on, a.cache, a.node.ID, machine.PollTimeout); err != nil {
 		return err

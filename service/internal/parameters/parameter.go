@@ -1,6 +1,6 @@
 //go:build linux
 
-// Parameters: ElastiCache's names for settings, and groups of values for them.
+// The table of ElastiCache's parameters, and their translation into server settings.
 
 package parameters
 
@@ -21,22 +21,22 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
 
-// Parameter is a row: what callers may set, and which setting of the server it is.
+// Parameter describes a parameter and the setting that it maps to.
 type Parameter struct {
 	Name    string
-	old     string // as families before redis7 call it, which is taken for all
-	setting string // if it has another name
-	word    int    // of a setting with several values: which of its words this is
-	initial string // what it is in a new group, if not the setting's default
+	old     string // its name in families before redis7, which all families accept
+	setting string // if it differs from the parameter's name
+	word    int    // the index of its value in a setting with several
+	initial string // its default, if that differs from the setting's
 	Fixed   bool   // cannot be changed
-	first   bool   // says what a group is made as, and no more after that
-	Doc     string // of one that is no setting, or has other values than its setting
+	first   bool   // applies only when a cache is created
+	Doc     string // if there is no such setting, or its values differ
 
-	shown   string                    // the default in the parameter's own unit, where the setting is left alone
-	legacy  string                    // replaces initial for caches that were created before currentDefaults
-	Choices []string                  // the values that it takes, if its setting does not say
+	shown   string                    // the setting's default in the parameter's unit
+	legacy  string                    // replaces initial for caches that were created before CurrentDefaults
+	Choices []string                  // the allowed values, if the setting does not define them
 	convert func(value string) string // to the setting's value; "" leaves the setting as it is
-	valid   func(value string) error  // of one whose values are not a list
+	valid   func(value string) error  // an additional check
 }
 
 const (
@@ -47,10 +47,10 @@ const (
 	RenameCommands    = "rename-commands"
 )
 
-// CurrentDefaults is cache.Defaults of a new cache.
+// CurrentDefaults is the value of Cache.Defaults for new caches.
 const CurrentDefaults = 1
 
-// redisParameters are named as the settings are, where no other is given.
+// redisParameters have the names of their settings unless stated otherwise.
 var redisParameters = []Parameter{
 	{Name: ReservedPercent, initial: "25", Doc: "Percentage of a node's memory that is reserved for non-data use."},
 	{Name: "maxmemory-policy", initial: "volatile-lru"}, {Name: "maxmemory-samples"}, {Name: "maxmemory-clients"},
@@ -138,7 +138,7 @@ const (
 	ClusterSuffix = ".cluster.on"
 )
 
-// ParametersOf are the rows of a family.
+// ParametersOf returns the parameters of a family or an engine.
 func ParametersOf(family string) []Parameter {
 	if strings.HasPrefix(family, records.EngineMemcached) {
 		return memcachedParameters
@@ -146,7 +146,7 @@ func ParametersOf(family string) []Parameter {
 	return redisParameters
 }
 
-// Row is the setting behind a parameter; nil: the service's own.
+// Row returns the setting behind a parameter, or nil if the service implements it.
 func (p *Parameter) Row() *config.Row {
 	if p.setting == "" && p.Doc != "" {
 		return nil
@@ -154,7 +154,7 @@ func (p *Parameter) Row() *config.Row {
 	return config.Find(cmp.Or(p.setting, p.Name))
 }
 
-// Value is what the parameter is in a new group.
+// Value returns the default of a parameter.
 func (p *Parameter) Value(family string) string {
 	switch {
 	case p.shown != "":
@@ -169,7 +169,8 @@ func (p *Parameter) Value(family string) string {
 	return p.Row().Default
 }
 
-// into gives what the setting is with the parameter's value, and was before with others; "": its default.
+// into returns the setting's value with the parameter applied. before is the setting's value so far, or "" for its
+// default.
 func (p *Parameter) into(before, value string) string {
 	if p.word == 0 {
 		return p.translate(value)
@@ -179,7 +180,7 @@ func (p *Parameter) into(before, value string) string {
 	return strings.Join(words, " ")
 }
 
-// ParameterNamed finds a row of a family, also by its old name; nil: there is none.
+// ParameterNamed returns a parameter of a family by its current or old name, or nil.
 func ParameterNamed(family, name string) *Parameter {
 	rows := ParametersOf(family)
 	if i := slices.IndexFunc(rows, func(p Parameter) bool { return name != "" && (name == p.Name || name == p.old) }); i >= 0 {
@@ -188,7 +189,7 @@ func ParameterNamed(family, name string) *Parameter {
 	return nil
 }
 
-// translate gives what the server's setting is to be. Memcached's switches are 0 and 1.
+// translate converts a parameter's value to the setting's. Memcached's booleans are 0 and 1.
 func (p *Parameter) translate(value string) string {
 	if p.convert != nil {
 		return p.convert(value)
@@ -204,7 +205,7 @@ func (p *Parameter) translate(value string) string {
 	return value
 }
 
-// check has the server's own settings judge a value.
+// check validates a value with the server's configuration parser.
 func (p *Parameter) check(family, value string) error {
 	r := p.Row()
 	switch n, err := strconv.Atoi(value); {
@@ -238,7 +239,7 @@ func (p *Parameter) check(family, value string) error {
 	return err
 }
 
-// Apply is applyParameters for a group that need not be on record yet.
+// Apply writes a group's values into settings, and returns the percentage of reserved memory. g need not be stored yet.
 func Apply(g *records.ParameterGroup, c *records.Cache, settings map[string]string) (reserved int64) {
 	rows := ParametersOf(c.Engine)
 	for i := range rows {
@@ -258,7 +259,7 @@ func Apply(g *records.ParameterGroup, c *records.Cache, settings map[string]stri
 }
 
 func ValueFor(g *records.ParameterGroup, c *records.Cache, p *Parameter) string {
-	if g != nil { // nil in a state that was copied in parts
+	if g != nil { // nil if the directory was only partly restored
 		if _, value, changed := UserValue(g, p); changed {
 			return value
 		}
@@ -276,7 +277,7 @@ func NoParameter(name string) error {
 	return api.InvalidParameterValueException.New("Could not find parameter with name: %s", name)
 }
 
-// UserValue is the value that somebody has set, and the name under which he did.
+// UserValue returns the value that a caller has set, and the name that it used.
 func UserValue(g *records.ParameterGroup, p *Parameter) (name, value string, is bool) {
 	if value, is = g.Values[p.old]; is {
 		return p.old, value, true
@@ -285,7 +286,7 @@ func UserValue(g *records.ParameterGroup, p *Parameter) (name, value string, is 
 	return p.Name, value, is
 }
 
-// Set checks and records other values for parameters of a group.
+// Set validates values and sets them in a group.
 func Set(g *records.ParameterGroup, values map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		p, value := ParameterNamed(g.Family, name), values[name]
@@ -316,11 +317,11 @@ func MaxMemory(g *records.ParameterGroup, c *records.Cache) int64 {
 	return c.Memory / 100 * (100 - Apply(g, c, map[string]string{}))
 }
 
-// NeedsRestart tells whether a parameter has another value that a server does not take while it runs.
+// NeedsRestart reports whether two settings files differ in a parameter that a running server cannot change.
 func NeedsRestart(c *records.Cache, before, after string) bool {
 	var was, is map[string]string
 	if err := errors.Join(yaml.Unmarshal([]byte(before), &was), yaml.Unmarshal([]byte(after), &is)); err != nil || before == "" {
-		return false // nobody knows what it has
+		return false // its current settings are unknown
 	}
 	return slices.ContainsFunc(ParametersOf(c.Engine), func(p Parameter) bool {
 		r := p.Row()

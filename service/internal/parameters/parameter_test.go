@@ -1,6 +1,6 @@
 //go:build linux
 
-// Parameters stand for settings that there are, and their values are good ones.
+// Every parameter maps to an existing setting and has a valid default.
 
 package parameters
 
@@ -79,7 +79,7 @@ func TestParametersThatNeedARestart(t *testing.T) {
 		{records.EngineRedis, "maxmemory: '1'\n", "databases: '32'\nmaxmemory: '1'\n", true},
 		{records.EngineRedis, "port-tls: 'no'\n", "port-tls: 'yes'\n", false},
 		{records.EngineMemcached, "port: '1'\n", "disable-cas: 'yes'\nport: '1'\n", true},
-		{records.EngineRedis, "", "databases: '32'\n", false}, // its host did not answer when it was asked for them
+		{records.EngineRedis, "", "databases: '32'\n", false}, // its settings could not be read from its host
 	} {
 		if got := NeedsRestart(&records.Cache{CacheSpec: records.CacheSpec{Engine: test.engine}}, test.before, test.after); got != test.want {
 			t.Errorf("%+v: %v", test, got)

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Versions of engines: those that callers may ask for, and the families of parameters that belong to them.
+// The engine versions that can be requested, and their parameter group families.
 
 package parameters
 
@@ -12,7 +12,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
 
-// Version is one that ElastiCache has. What runs is always this program, which speaks as the newest does.
+// Version is an engine version of ElastiCache. Nodes always run this binary, which behaves like the newest one.
 type Version struct {
 	Engine, Version, Family string
 }
@@ -27,8 +27,8 @@ var Versions = []Version{
 	{records.EngineValkey, "9.0", "valkey9"}, {records.EngineValkey, "9.1", "valkey9"},
 }
 
-// DefaultVersion is for callers who name none; nil for an unknown engine. Valkey's stays in the family valkey8, since such
-// callers may name a parameter group of that family.
+// DefaultVersion returns the version for requests that name none, or nil for an unknown engine. Valkey's stays in the
+// family valkey8, because such requests may name a parameter group of that family.
 func DefaultVersion(engine string) *Version {
 	if engine == records.EngineValkey {
 		return Newest(engine, "valkey8")
@@ -36,7 +36,7 @@ func DefaultVersion(engine string) *Version {
 	return Newest(engine, "")
 }
 
-// VersionOf finds the version that is asked for: "" is the default, 7 or 7.x the newest of them.
+// VersionOf resolves a requested version: "" is the default, and 7 or 7.x is the newest of that series.
 func VersionOf(engine, requested string) (*Version, error) {
 	latest := DefaultVersion(engine)
 	if latest == nil {
@@ -65,7 +65,8 @@ func VersionOf(engine, requested string) (*Version, error) {
 	return nil, api.InvalidParameterValueException.New("Cannot find version %s for %s; available versions: %s", requested, engine, strings.Join(known, ", "))
 }
 
-// Displayed is the version as callers see it: what they asked for where that is more exact, and never a pattern such as 7.x, which they could not read.
+// Displayed returns the version to report: the requested one if that is more exact, but never a pattern such as 7.x,
+// which clients cannot parse.
 func (v *Version) Displayed(requested string) string {
 	if strings.HasPrefix(requested, v.Version) {
 		return requested
@@ -73,13 +74,13 @@ func (v *Version) Displayed(requested string) string {
 	return v.Version
 }
 
-// DiffersFrom tells whether another version is asked for than there is: 7, 7.x and 7.1.0 are 7.1.
+// DiffersFrom reports whether a version is requested and is not the current one. 7, 7.x and 7.1.0 all match 7.1.
 func DiffersFrom(requested, is string) bool {
 	prefix := strings.TrimSuffix(requested, ".x")
 	return requested != "" && prefix != is && !strings.HasPrefix(is, prefix+".") && !strings.HasPrefix(prefix, is+".")
 }
 
-// Newest is the newest version of an engine, or of a family.
+// Newest returns the newest version of an engine or a family, or nil.
 func Newest(engine, family string) *Version {
 	for i := len(Versions) - 1; i >= 0; i-- {
 		if v := &Versions[i]; (engine == "" || v.Engine == engine) && (family == "" || v.Family == family) {

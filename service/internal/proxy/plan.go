@@ -1,6 +1,6 @@
 //go:build linux
 
-// plan: at which addresses this host accepts for others, by the records of all caches.
+// plan: which addresses this host proxies, and to where, as derived from the records.
 
 package proxy
 
@@ -18,10 +18,10 @@ import (
 // target is a server on another host, at its own address.
 type target struct{ host, address string }
 
-// plan says where this host has to accept for others, and what its own servers have.
+// plan has the addresses that this host proxies, and those of its own nodes.
 type plan struct {
 	to    map[string][]target
-	of    map[string]*records.Cache // whose clients come there
+	of    map[string]*records.Cache // the cache of each address, for access control
 	own   map[string]bool
 	known map[string]bool // all addresses
 }
@@ -32,7 +32,7 @@ func planFor(host string, caches []*records.Cache) *plan {
 		for _, address := range c.Addresses() {
 			p.known[c.HostPort(address)] = true
 		}
-		// point has an endpoint lead to nodes, unless one of them is here and accepts there itself.
+		// point routes an endpoint to nodes, unless one of them is local and accepts there itself.
 		point := func(address string, nodes []*records.Node) {
 			if address == "" || len(nodes) == 0 || slices.ContainsFunc(nodes, func(n *records.Node) bool { return n.Host == host }) {
 				return
@@ -48,7 +48,7 @@ func planFor(host string, caches []*records.Cache) *plan {
 			for _, n := range sh.Nodes {
 				at := []string{c.HostPort(n.Address)}
 				p.of[at[0]] = c
-				if c.Cluster { // its nodes speak to each other at another port
+				if c.Cluster { // the cluster bus has a port of its own
 					at = append(at, net.JoinHostPort(n.Address, strconv.Itoa(quorum.ControlPort(c.Port))))
 				}
 				for _, address := range at {
@@ -78,13 +78,13 @@ func planFor(host string, caches []*records.Cache) *plan {
 	return p
 }
 
-// decoded is a record, and what it was read from.
+// decoded is a record and its JSON.
 type decoded struct {
 	text json.RawMessage
 	c    *records.Cache
 }
 
-// caches reads what has changed since it was called last.
+// caches returns all caches. It decodes only those that have changed since the last call.
 func (f *Proxy) caches(a *records.Replicated) (list []*records.Cache) {
 	now := map[string]decoded{}
 	for _, table := range []string{records.TableGroups, records.TableClusters} {
@@ -106,7 +106,7 @@ func (f *Proxy) caches(a *records.Replicated) (list []*records.Cache) {
 	return list
 }
 
-// access reads who may connect.
+// access returns the current network rules.
 func (f *Proxy) access(a *records.Replicated) records.NetworkRules {
 	return records.NetworkRules{Networks: readTable[records.Network](f, a, records.TableNetworks), Subnets: readTable[records.SubnetGroup](f, a, records.TableSubnetGroups)}
 }

@@ -1,6 +1,6 @@
 //go:build linux
 
-// What hosts agree on, and what each of them makes of it.
+// The routes of the proxy.
 
 package proxy
 
@@ -13,7 +13,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
 
-// TestPlans has every address of a group accepted on every host once, and lead to the same node.
+// TestPlans: every host accepts at every address of a group exactly once, and routes it to the same node.
 func TestPlans(t *testing.T) {
 	c := &records.Cache{ID: "shop", Shards: []*records.Shard{{ID: "0001", Primary: "a", Endpoint: "127.10.0.1", Reader: "127.10.0.2", Nodes: []*records.Node{
 		{ID: "a", Address: "127.10.0.3", Host: "one"}, {ID: "b", Address: "127.10.0.4", Host: "two", NodeStatus: records.NodeStatus{Synced: true}}, {ID: "c", Address: "127.10.0.5", Host: "three"},

@@ -1,6 +1,6 @@
 //go:build linux
 
-// forwards: every address of the service's caches is there on every host. Where the server itself is elsewhere, connections are forwarded to its host.
+// Proxy: every host listens on every cache address, and forwards connections to the host of the node.
 
 package proxy
 
@@ -36,38 +36,38 @@ type Host interface {
 }
 
 const (
-	maxConnections = 10_000           // connections at a host; more are closed
-	forwardBuffer  = 16 << 10         // of each direction
-	connectTimeout = 10 * time.Second // for a server that can be reached
+	maxConnections = 10_000           // per host; further connections are closed
+	forwardBuffer  = 16 << 10         // per direction
+	connectTimeout = 10 * time.Second // how long a client waits for a reachable node
 )
 
-// Proxy belong to a host.
+// Proxy holds the listeners of one host.
 type Proxy struct {
 	host  Host
 	local *machine.Local
 	log   hclog.Logger
 
-	read  map[string]decoded // records; they belong to run, and so does
+	read  map[string]decoded // used only by Update
 	known map[string]bool    // addresses of all caches
 
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	at    map[string]*listener
-	own   map[string]bool // at which servers of this host are found
+	own   map[string]bool // the addresses of local nodes
 	conns int
-	full  bool // which has been logged
+	full  bool // reaching maxConnections has been logged
 }
 
-// listener is one address at which this host accepts for others.
+// listener accepts connections at one proxied address.
 type listener struct {
 	f        *Proxy
 	address  string
 	listener net.Listener
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	to     []target
 	admits func(peer netip.Addr) bool
 	moved  chan struct{}       // closed when to changes
-	conns  map[net.Conn]target // of clients; the target is what they are connected to
+	conns  map[net.Conn]target // client connections and their targets
 	closed bool
 }
 
@@ -82,12 +82,13 @@ func (f *Proxy) Update(self string, a *records.Replicated) bool {
 	return f.arrange(planFor(self, f.caches(a)), f.access(a))
 }
 
-// arrange opens and closes addresses, and ends connections to servers that are not to be reached there any more. false: an address cannot be opened yet.
+// arrange opens and closes listeners, and closes connections whose route has changed. It returns false if an address
+// cannot be opened yet.
 func (f *Proxy) arrange(p *plan, may records.NetworkRules) (done bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.own = p.own
-	var over []string // a server of this host is to have them, or nobody
+	var over []string // addresses that are obsolete, or now belong to a local node
 	for address := range f.known {
 		if !p.known[address] {
 			over = append(over, address)
@@ -140,7 +141,7 @@ func (f *Proxy) Close() {
 	}
 }
 
-// retarget has new connections go to other servers, and ends the old ones.
+// retarget changes the targets, and closes the connections to former ones.
 func (o *listener) retarget(to []target, admits func(peer netip.Addr) bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -172,7 +173,7 @@ func (o *listener) accept() {
 		if errors.Is(err, net.ErrClosed) {
 			return
 		}
-		if err != nil { // no file descriptors, most likely
+		if err != nil { // probably out of file descriptors
 			o.f.host.Sleep(time.Second / 10)
 			continue
 		}
@@ -187,7 +188,7 @@ func (o *listener) accept() {
 	}
 }
 
-// allows somebody in by the rules of the server, which does not see who it is.
+// allows applies the cache's network rules, because the node does not see the client's address.
 func (o *listener) allows(peer net.Addr) bool {
 	at, err := netip.ParseAddrPort(peer.String())
 	o.mu.Lock()
@@ -219,7 +220,7 @@ func (f *Proxy) leave() {
 	}
 }
 
-// serve connects a client to a server. While that cannot be reached, the client waits, and may get another one.
+// serve connects a client to a node. It retries while that is unreachable, possibly with another target.
 func (o *listener) serve(conn net.Conn) {
 	defer func() {
 		conn.Close()
@@ -236,7 +237,7 @@ func (o *listener) serve(conn net.Conn) {
 		if to == nil {
 			continue
 		}
-		if !o.commitTarget(conn, at) { // the server has lost its place meanwhile
+		if !o.commitTarget(conn, at) { // the route has changed meanwhile
 			to.Close()
 			continue
 		}
@@ -245,7 +246,7 @@ func (o *listener) serve(conn net.Conn) {
 	}
 }
 
-// dial connects to a server, nil if it does not answer, or has lost its place before it does.
+// dial connects to a target. It returns nil on failure, or if the route changes first.
 func (o *listener) dial(at target, client string, moved <-chan struct{}) net.Conn {
 	reached := make(chan net.Conn)
 	engine.Go("connection to a server", o.f.log, func() {
@@ -266,7 +267,7 @@ func (o *listener) dial(at target, client string, moved <-chan struct{}) net.Con
 	}
 }
 
-// choose gives one of the targets, and what is closed when they change.
+// choose returns a random target, and a channel that is closed when the targets change.
 func (o *listener) choose(conn net.Conn) (at target, moved <-chan struct{}, is bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -277,7 +278,7 @@ func (o *listener) choose(conn net.Conn) (at target, moved <-chan struct{}, is b
 	return o.to[rand.IntN(len(o.to))], o.moved, true
 }
 
-// commitTarget notes where a client is connected to.
+// commitTarget records the target of a client, unless that is no longer valid.
 func (o *listener) commitTarget(conn net.Conn, at target) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -288,7 +289,7 @@ func (o *listener) commitTarget(conn net.Conn, at target) bool {
 	return true
 }
 
-// ServeStream connects somebody at another host to a server here.
+// ServeStream connects a stream from another host's proxy to a local node.
 func (f *Proxy) ServeStream(what string, conn net.Conn) {
 	rest, is := strings.CutPrefix(what, streamTo)
 	address, from, _ := strings.Cut(rest, " ")
@@ -304,7 +305,8 @@ func (f *Proxy) ServeStream(what string, conn net.Conn) {
 	Splice(conn, to)
 }
 
-// serves tells whether a server of this host has an address. It may be that the other host knows that a bit earlier than this one.
+// serves reports whether a local node has an address. It waits briefly, because the other host may have applied the
+// record earlier.
 func (f *Proxy) serves(address string) bool {
 	for end := time.Now().Add(time.Second); time.Now().Before(end); f.host.Sleep(time.Second / 50) {
 		f.mu.Lock()
@@ -317,7 +319,8 @@ func (f *Proxy) serves(address string) bool {
 	return false
 }
 
-// dialFrom has the server see the client's address where that is one of this machine too, as those of nodes are, and its own address otherwise.
+// dialFrom uses the client's address as the source if this host has it too, as with the addresses of nodes, and
+// otherwise the target's own.
 func dialFrom(from, address string) (conn net.Conn, err error) {
 	for _, source := range []string{from, address} {
 		at, wrong := netip.ParseAddrPort(source)
@@ -332,7 +335,7 @@ func dialFrom(from, address string) (conn net.Conn, err error) {
 	return nil, err
 }
 
-// Splice carries bytes both ways until both sides have said all, or one of them is gone.
+// Splice copies in both directions until both have ended, or one fails.
 func Splice(a, b net.Conn) {
 	defer a.Close()
 	defer b.Close()

@@ -14,7 +14,7 @@ import (
 // DefaultUser is the user of clients that do not name one.
 const DefaultUser = "default"
 
-// Rule is the user's line in an access control list.
+// Rule returns the user's rules for the ACL file.
 func Rule(u *records.User) string {
 	password := "nopass"
 	if len(u.Passwords) > 0 {
@@ -23,7 +23,8 @@ func Rule(u *records.User) string {
 	return password + " " + access(u)
 }
 
-// access is what the user may do, without what is kept from clients. Each selector in parentheses gives rights of its own, so it is kept from each.
+// access returns the access string with the restricted commands denied. Each selector grants permissions of its own, so
+// they are denied in each.
 func access(u *records.User) string {
 	words, open := strings.Fields(u.Access), false
 	for i, word := range words {

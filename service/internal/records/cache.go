@@ -1,6 +1,6 @@
 //go:build linux
 
-// cache: the record of a replication group, or of a cache cluster that is in none.
+// Cache: the record of a replication group or a standalone cache cluster.
 
 package records
 
@@ -19,7 +19,7 @@ const (
 	EngineMemcached = "memcached"
 )
 
-// The states of a cache, in the API's words.
+// The values of a cache's status, as in the API.
 const (
 	StatusCreating     = "creating"
 	StatusAvailable    = "available"
@@ -29,10 +29,10 @@ const (
 	StatusFailed       = "create-failed"
 )
 
-// ClusterFailed is what a cluster calls statusFailed: whoever waits for one to be available ends at this word.
+// ClusterFailed replaces StatusFailed for cache clusters, because the SDK waiters stop at this value.
 const ClusterFailed = "restore-failed"
 
-// Of a cluster, and of a node, whose server has ended and comes back.
+// The statuses of a cluster and of a node whose server is restarting.
 const (
 	StatusRebooting = "rebooting cluster nodes"
 	NodeRebooting   = "rebooting"
@@ -45,8 +45,8 @@ type Cache struct {
 	Group         bool // a replication group
 	Created       time.Time
 	Shards        []*Shard
-	LastNode      int    // the highest number that a node has had: none is given twice. Of memcached: how often one has come or gone
-	Configuration string `json:",omitempty"` // the address that leads to any node: of memcached, and of cluster mode
+	LastNode      int    // the highest node number so far; for Memcached, the auto discovery version
+	Configuration string `json:",omitempty"` // the configuration endpoint of Memcached and of cluster mode
 
 	CacheSpec
 	Operations
@@ -56,79 +56,83 @@ type Cache struct {
 // CacheSpec is the desired state. API actions write it. A controller changes it only to complete or roll back a
 // requested operation.
 type CacheSpec struct {
-	Description           string `json:",omitempty"`
-	Engine                string
-	Version               string
-	NodeType              string
-	Memory                int64 // of a node, in bytes
-	Port                  int
-	Parameters            string    // the parameter group
-	Defaults              int       `json:",omitempty"` // which defaults of parameters it was created with: see currentDefaults
-	Standby               bool      `json:",omitempty"` // each node of a memcached has a second one that takes its place
-	Cluster               bool      `json:",omitempty"` // cluster mode
-	Compatible            bool      `json:",omitempty"` // clients in cluster mode see it as a cluster of one shard
-	AutomaticFailover     bool      `json:",omitempty"`
-	MultiAZ               bool      `json:",omitempty"`
-	Secret                string    // with which the service and the nodes log in
-	Tokens                []string  `json:",omitempty"` // SHA-256 of the passwords of the user default; none: it needs none. An empty one in front: clients may do without still
-	TokenSet              time.Time `json:",omitzero"`  // when they were last changed
-	Users                 []string  `json:",omitempty"` // user groups
-	SASLPassword          string    `json:",omitempty"` // the AUTH token of a memcached in clear text, as its password file needs it
-	TLS                   bool      `json:",omitempty"`
-	TLSOptional           bool      `json:"Clear,omitempty"` // clients may do without TLS still, or again
-	AtRest                bool      `json:",omitempty"`
-	Key                   string    `json:",omitempty"`        // KmsKeyId
-	KeyInherited          bool      `json:"Unasked,omitempty"` // the key is that of the snapshot that it began with: the caller named none
-	SnapshotRetention     int       `json:",omitempty"`
-	SnapshotWindow        string    `json:",omitempty"`
-	MaintenanceWindow     string    `json:",omitempty"`
-	MinorUpgrades         bool      `json:",omitempty"`
-	SubnetGroup           string    `json:",omitempty"`
+	Description       string `json:",omitempty"`
+	Engine            string
+	Version           string
+	NodeType          string
+	Memory            int64 // of a node, in bytes
+	Port              int
+	Parameters        string // the parameter group
+	Defaults          int    `json:",omitempty"` // the version of the parameter defaults; see parameters.CurrentDefaults
+	Standby           bool   `json:",omitempty"` // each Memcached node has a warm standby
+	Cluster           bool   `json:",omitempty"` // cluster mode
+	Compatible        bool   `json:",omitempty"` // clients in cluster mode see it as a cluster of one shard
+	AutomaticFailover bool   `json:",omitempty"`
+	MultiAZ           bool   `json:",omitempty"`
+	Secret            string // the password of the service and of replicas
+	// SHA-256 of the default user's passwords. If the first is empty, a password is optional
+	Tokens   []string  `json:",omitempty"`
+	TokenSet time.Time `json:",omitzero"`  // when they were last changed
+	Users    []string  `json:",omitempty"` // user groups
+	// The AUTH token of Memcached in plaintext, as its password file requires.
+	SASLPassword          string `json:",omitempty"`
+	TLS                   bool   `json:",omitempty"`
+	TLSOptional           bool   `json:"Clear,omitempty"` // plaintext connections are accepted too
+	AtRest                bool   `json:",omitempty"`
+	Key                   string `json:",omitempty"`        // KmsKeyId
+	KeyInherited          bool   `json:"Unasked,omitempty"` // Key comes from the source snapshot
+	SnapshotRetention     int    `json:",omitempty"`
+	SnapshotWindow        string `json:",omitempty"`
+	MaintenanceWindow     string `json:",omitempty"`
+	MinorUpgrades         bool   `json:",omitempty"`
+	SubnetGroup           string `json:",omitempty"`
 	SecurityGroups        []string
-	Topic                 string            `json:",omitempty"`       // of notifications
-	TopicInactive         bool              `json:"Silent,omitempty"` // it is not told for now
-	PreferredSnapshotNode string            `json:"Saver,omitempty"`  // the node that the daily snapshots are made of
+	Topic                 string            `json:",omitempty"`       // the ARN for notifications
+	TopicInactive         bool              `json:"Silent,omitempty"` // notifications are suspended
+	PreferredSnapshotNode string            `json:"Saver,omitempty"`  // for daily snapshots
 	Logs                  []LogDelivery     `json:",omitempty"`
 	Tags                  map[string]string `json:",omitempty"`
 }
 
 // Operations are the requests that are carried out once. An API action sets one, and the controller clears it.
 type Operations struct {
-	Unbalanced    bool             `json:",omitempty"`        // the slots are to be shared anew
-	Enabling      bool             `json:",omitempty"`        // its nodes go over to cluster mode, one after the other
-	FromSnapshot  string           `json:"From,omitempty"`    // the snapshot that it begins with
-	FromFiles     []string         `json:"Files,omitempty"`   // likewise those outside of the service
-	FromTime      *PointInTime     `json:"Moment,omitempty"`  // likewise a group as it was
-	FromCache     *CopySource      `json:"Strings,omitempty"` // likewise a cache of another engine, whose strings are copied
+	Unbalanced    bool             `json:",omitempty"`        // the slots are to be rebalanced
+	Enabling      bool             `json:",omitempty"`        // the nodes are switching to cluster mode
+	FromSnapshot  string           `json:"From,omitempty"`    // the initial data: a snapshot,
+	FromFiles     []string         `json:"Files,omitempty"`   // or external RDB files,
+	FromTime      *PointInTime     `json:"Moment,omitempty"`  // or a group at a point in time,
+	FromCache     *CopySource      `json:"Strings,omitempty"` // or the strings of a cache with the other engine
 	Retained      string           `json:",omitempty"`        // a node that stays when the group is deleted
-	Reboot        []string         `json:",omitempty"`        // nodes that are to start again
-	FinalSnapshot string           `json:",omitempty"`        // to be made before it is deleted
-	FailoverTest  string           `json:"Tested,omitempty"`  // the node whose failure was asked for by TestFailover
-	Migration     *MigrationSource `json:",omitempty"`        // the server elsewhere that the data comes from all the time
-	Switchover    *Switchover      `json:"Wish,omitempty"`    // the node that is to be the primary
+	Reboot        []string         `json:",omitempty"`        // the nodes to restart
+	FinalSnapshot string           `json:",omitempty"`        // to be created before the deletion
+	FailoverTest  string           `json:"Tested,omitempty"`  // the primary that TestFailover is to kill
+	Migration     *MigrationSource `json:",omitempty"`        // the external server that the primary replicates from
+	Switchover    *Switchover      `json:"Wish,omitempty"`
 }
 
 // CacheStatus is the observed state and the progress of operations. The controller writes it. An API action only
 // initializes it for the operation that it starts.
 type CacheStatus struct {
 	Status           string
-	Misplaced        int              `json:",omitempty"`       // how many of them had to move at first
-	RollingBack      bool             `json:",omitempty"`       // they are shared anew because a scale-in has failed
+	Misplaced        int              `json:",omitempty"`       // the number of slots to migrate when the rebalance began
+	RollingBack      bool             `json:",omitempty"`       // the rebalance undoes a failed scale-in
 	Formed           bool             `json:",omitempty"`       // the nodes have become a cluster
 	RetiredAddresses []RetiredAddress `json:"Former,omitempty"` // addresses of nodes that have left
-	Leased           bool             `json:",omitempty"`       // its primaries take writes only while their hosts have a part in the service
-	Fenceable        bool             `json:",omitempty"`       // memcached: its servers are of a version that obeys a lease
-	Fresh            bool             `json:",omitempty"`       // it has not been available yet: all that its servers have can be made again from what follows
-	Rewrite          bool             `json:",omitempty"`       // the data is still to be written for this cache
-	StagedData       string           `json:"Data,omitempty"`   // the directory with what was written, whose files the servers take over
-	StagedOn         string           `json:"DataOn,omitempty"` // the host that has it, if there are several
-	Migrated         bool             `json:",omitempty"`       // it was in sync before the modification in progress began
-	Changes          []string         `json:",omitempty"`       // which callers are told of when they are done
-	Added            []string         `json:",omitempty"`       // nodes that the modification in progress has added
-	Rejected         bool             `json:",omitempty"`       // the data that it was to begin with does not fit: it has no servers
+	// Its primaries accept writes only while their hosts have a lease.
+	Leased    bool `json:",omitempty"`
+	Fenceable bool `json:",omitempty"` // Memcached: all servers support leases
+	// It has never been available, so its nodes can be rebuilt from the initial data.
+	Fresh      bool     `json:",omitempty"`
+	Rewrite    bool     `json:",omitempty"`       // the initial data has yet to be staged
+	StagedData string   `json:"Data,omitempty"`   // the directory with the staged data
+	StagedOn   string   `json:"DataOn,omitempty"` // the host that has it, in a multi-host service
+	Migrated   bool     `json:",omitempty"`       // the migration was in sync before the current modification
+	Changes    []string `json:",omitempty"`       // the events to emit when the modification completes
+	Added      []string `json:",omitempty"`       // nodes that the modification in progress has added
+	Rejected   bool     `json:",omitempty"`       // the initial data does not fit, so it has no servers
 }
 
-// Switchover is a change of the primary's role that was asked for.
+// Switchover is a requested change of a shard's primary.
 type Switchover struct{ Shard, Node string }
 
 // MigrationSource is a server that does not belong to the service.
@@ -137,39 +141,39 @@ type MigrationSource struct {
 	Port int
 }
 
-// Shard has the same data on all of its nodes. A memcached node is a shard of its own.
+// Shard is a primary with its replicas. Each node of a Memcached cluster is a shard.
 type Shard struct {
 	ID      string // 0001 and on
 	Primary string // the node that may take writes
 	Nodes   []*Node
 
-	LastNode int    `json:",omitempty"` // as cache.LastNode, in cluster mode
+	LastNode int    `json:",omitempty"` // like Cache.LastNode, for cluster mode and standbys
 	Slots    string `json:",omitempty"` // in cluster mode
-	Endpoint string // the address at which the primary is found, whoever that is
+	Endpoint string // the address of the current primary
 	Reader   string `json:",omitempty"`
 }
 
 // Node is one server.
 type Node struct {
-	ID          string // names its directory too
-	Address     string // its own
-	Host        string `json:",omitempty"` // where it runs, if there are several
+	ID          string // also the name of its directory
+	Address     string
+	Host        string `json:",omitempty"` // "" in a single-host service
 	Zone        string
 	Created     time.Time
-	Leaving     bool `json:",omitempty"`      // in cluster mode: it is to leave that, and to end
-	ClusterMode bool `json:"Over,omitempty"`  // while the group goes over to cluster mode: it has
-	Temporary   bool `json:"Extra,omitempty"` // it is there only meanwhile
+	Leaving     bool `json:",omitempty"`      // cluster mode: it is to be removed
+	ClusterMode bool `json:"Over,omitempty"`  // it has switched, while cluster mode is being enabled
+	Temporary   bool `json:"Extra,omitempty"` // it exists only while cluster mode is being enabled
 
 	NodeStatus
 }
 
 // NodeStatus is what the controller has observed of a node.
 type NodeStatus struct {
-	Joined bool `json:",omitempty"` // in cluster mode: it is part of the cluster
-	Synced bool `json:",omitempty"` // it has had all data of the primary
-	// Staleness says how old the data of a replica is that was in sync and no longer is; "": it has none. See election.go.
+	Joined bool `json:",omitempty"` // cluster mode: it is a member of the cluster
+	Synced bool `json:",omitempty"` // it is in sync with the primary
+	// Staleness is the age of the data of a replica that is no longer in sync, or "" if it has none.
 	Staleness     string `json:"Copy,omitempty"`
-	PendingReboot bool   `json:"Behind,omitempty"` // a parameter has changed that its server follows only from its next start on
+	PendingReboot bool   `json:"Behind,omitempty"` // a changed parameter takes effect at its next start
 }
 
 // CopyAs returns the record of a new cache with the same spec and topology, and without operations in progress.
@@ -196,7 +200,7 @@ func (c *Cache) Shard(id string) *Shard {
 	return nil
 }
 
-// Find gives a node and its shard; nil, nil: it has none of that name.
+// Find returns a node and its shard, or nil, nil.
 func (c *Cache) Find(id string) (*Shard, *Node) {
 	for _, sh := range c.Shards {
 		if n := sh.Node(id); n != nil {
@@ -213,10 +217,11 @@ func (sh *Shard) Node(id string) *Node {
 	return nil
 }
 
-// ClientAddress is where clients find a shard: at an endpoint of its own, or at its only node.
+// ClientAddress returns the shard's endpoint, or the address of its primary if it has none.
 func (sh *Shard) ClientAddress() string { return cmp.Or(sh.Endpoint, sh.Node(sh.Primary).Address) }
 
-// SnapshotNode is the node that a shard's snapshot is made of: the one that was asked for, or else the last replica.
+// SnapshotNode returns the node to save a shard from: the preferred one, or else the last in-sync replica, or else the
+// primary.
 func (c *Cache) SnapshotNode(sh *Shard) string {
 	id := sh.Primary
 	for _, n := range sh.Nodes {
@@ -230,7 +235,7 @@ func (c *Cache) SnapshotNode(sh *Shard) string {
 	return id
 }
 
-// NodeCount is how many servers the cache has.
+// NodeCount returns the number of nodes in all shards.
 func (c *Cache) NodeCount() (n int) {
 	for _, sh := range c.Shards {
 		n += len(sh.Nodes)
@@ -238,7 +243,7 @@ func (c *Cache) NodeCount() (n int) {
 	return n
 }
 
-// Addresses are all that the cache has.
+// Addresses returns the addresses of all nodes and endpoints. Some may be empty.
 func (c *Cache) Addresses() (list []string) {
 	for _, sh := range c.Shards {
 		for _, n := range sh.Nodes {
@@ -256,11 +261,11 @@ func (c *Cache) HostPort(address string) string {
 	return net.JoinHostPort(address, strconv.Itoa(c.Port))
 }
 
-// NodeName is what the API calls the n-th node.
+// NodeName returns the ID of the n-th node.
 func (c *Cache) NodeName(sh *Shard, n int) string {
 	switch {
 	case c.Kind().Partitioned:
-		return c.ID + "." + sh.ID // a point is in no name that users give
+		return c.ID + "." + sh.ID // names that callers choose cannot contain a dot
 	case c.Cluster:
 		return fmt.Sprintf("%s-%s-%03d", c.ID, sh.ID, n)
 	}
@@ -288,7 +293,7 @@ func (c *Cache) AddTo(used map[string]int64) {
 	}
 }
 
-// Key is where a cache is on record: replication groups and cache clusters have names of their own.
+// Key identifies a cache. Replication groups and cache clusters have separate namespaces.
 type Key struct {
 	Group bool
 	Id    string

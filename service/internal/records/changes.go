@@ -1,6 +1,6 @@
 //go:build linux
 
-// Changes that callers make to a cache, which become events when its servers have them.
+// Describing a modification, for the events that are emitted when it completes.
 
 package records
 
@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// DescribeChanges says what is asked for, in the words of the events that tell that it is done.
+// DescribeChanges returns an event message for each difference between two records.
 func DescribeChanges(was, is *Cache) (list []string) {
 	add := func(format string, values ...any) { list = append(list, fmt.Sprintf(format, values...)) }
 	before, after := was.NodeNames(), is.NodeNames()
@@ -43,7 +43,7 @@ func DescribeChanges(was, is *Cache) (list []string) {
 	return list
 }
 
-// desiredMode is the cluster mode that the cache has, or goes over to.
+// desiredMode returns the current cluster mode, or the one that is being enabled.
 func (c *Cache) desiredMode() string {
 	if c.Enabling {
 		return ModeEnabled

@@ -51,7 +51,7 @@ func (b FileBackend) undo(writes []Write, cause error) (applied int, err error) 
 	return 0, cause
 }
 
-// directory has each record in a file of its own that is replaced as a whole.
+// directory holds a table. Each record is a file that is replaced atomically.
 type directory string
 
 const RecordSuffix = ".json"
@@ -68,7 +68,7 @@ func (d directory) read() (map[string][]byte, error) {
 	for _, f := range list {
 		id, is := strings.CutSuffix(f.Name(), RecordSuffix)
 		if !is {
-			continue // half a record of a process that was killed
+			continue // a temporary file left by a crash
 		}
 		if all[id], err = os.ReadFile(filepath.Join(string(d), f.Name())); err != nil {
 			return nil, err

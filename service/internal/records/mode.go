@@ -7,7 +7,7 @@ package records
 import "slices"
 
 const (
-	ModePreferred = "preferred" // as each client likes
+	ModePreferred = "preferred" // both TLS and plaintext
 	ModeRequired  = "required"
 )
 
@@ -34,7 +34,7 @@ func (c *Cache) Mode() string {
 	return ModeDisabled
 }
 
-// Clustered tells whether a node's server is in cluster mode.
+// Clustered reports whether a node runs in cluster mode.
 func (c *Cache) Clustered(n *Node) bool { return n.ClusterMode || c.Cluster && !c.Enabling }
 
 // StopEnabling leaves a group in compatible mode. Its primary must not be in cluster mode yet.
@@ -47,5 +47,5 @@ func (c *Cache) StopEnabling() {
 	}
 }
 
-// WantsToken tells whether clients come in by an AUTH token. Users take its place.
+// WantsToken reports whether clients log in with an AUTH token. User groups take precedence over it.
 func (c *Cache) WantsToken() bool { return len(c.Tokens) > 0 && len(c.Users) == 0 }

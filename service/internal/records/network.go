@@ -12,19 +12,20 @@ import (
 	"github.com/cachesrv/cachesrv/config"
 )
 
-// Network is a record.
+// Network is a named list of address ranges.
 type Network struct {
 	Name     string
 	Networks []string // as 10.1.0.0/16, or single addresses
 }
 
-// NetworkRules has the records that say who may connect.
+// NetworkRules has the records that decide who may connect to a cache.
 type NetworkRules struct {
 	Networks map[string]*Network
 	Subnets  map[string]*SubnetGroup
 }
 
-// LimitsOf are the networks that a cache's security groups stand for, or without such groups its subnets. Subnets to which nobody has given networks limit nobody.
+// LimitsOf returns the networks of a cache's security groups or, if it has none, of its subnets. Subnets that are not
+// named networks are ignored.
 func (a NetworkRules) LimitsOf(c *Cache) (list []*Network) {
 	names := c.SecurityGroups
 	if g := a.Subnets[c.SubnetGroup]; len(names) == 0 && g != nil {
@@ -38,7 +39,7 @@ func (a NetworkRules) LimitsOf(c *Cache) (list []*Network) {
 	return list
 }
 
-// AllowFrom is the setting of that name for a cache's servers, which have to reach each other too; "": everybody may connect.
+// AllowFrom returns the setting allow-from for a cache, including its own nodes. "" allows all clients.
 func (a NetworkRules) AllowFrom(c *Cache) string {
 	var list []string
 	for _, n := range a.LimitsOf(c) {
@@ -56,7 +57,7 @@ func (a NetworkRules) AllowFrom(c *Cache) string {
 	return strings.Join(slices.Compact(list), " ")
 }
 
-// Admits tells whether a peer may connect to a cache, for who accepts in place of its servers.
+// Admits reports whether a peer may connect to a cache. The proxy uses it on behalf of the nodes.
 func (a NetworkRules) Admits(c *Cache, peer netip.Addr) bool {
 	list := config.Networks(a.AllowFrom(c))
 	return len(list) == 0 || slices.ContainsFunc(list, func(p netip.Prefix) bool { return p.Contains(peer.Unmap().WithZone("")) })

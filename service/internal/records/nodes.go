@@ -1,6 +1,6 @@
 //go:build linux
 
-// The nodes of a cache as they come and go, and how current their data is.
+// Adding and removing nodes, and ranking replicas for a failover.
 
 package records
 
@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// NodeNames are the nodes that the cache is to have, as callers call them.
+// NodeNames returns the API names of the desired nodes.
 func (c *Cache) NodeNames() (list []string) {
 	for _, sh := range c.Shards {
 		for _, n := range sh.Staying() {
@@ -24,10 +24,10 @@ func (c *Cache) NodeNames() (list []string) {
 	return list
 }
 
-// Values of node.Copy: the data of a replica that was in sync and no longer is.
+// The values of Node.Staleness.
 const (
-	CopyRecent = "recent" // it lost contact less than staleAfter ago
-	CopyStale  = "stale"  // it lost contact earlier, or was stopped on purpose while the primary may have taken writes
+	CopyRecent = "recent" // it was disconnected recently
+	CopyStale  = "stale"  // it was disconnected long ago, or was shut down while the primary accepted writes
 )
 
 // Rank orders the replicas of a shard for a failover.
@@ -38,7 +38,7 @@ const (
 	RankStale
 	RankRecent
 	RankInSync
-	RankRequested // the operator named it while the primary's host is away
+	RankRequested // the operator has chosen it while the primary's host is lost
 )
 
 func (n *Node) Rank() Rank {
@@ -53,14 +53,14 @@ func (n *Node) Rank() Rank {
 	return RankEmpty
 }
 
-// ResetMembership has all nodes of a shard join the cluster anew.
+// ResetMembership marks all nodes of a shard as not joined.
 func (sh *Shard) ResetMembership() {
 	for _, n := range sh.Nodes {
 		n.Joined = false
 	}
 }
 
-// AddedNodes are the nodes that is has and was has not.
+// AddedNodes returns the nodes of the new record that the old one lacks.
 func AddedNodes(was, is *Cache) (ids []string) {
 	for _, sh := range is.Shards {
 		for _, n := range sh.Nodes {
@@ -72,7 +72,7 @@ func AddedNodes(was, is *Cache) (ids []string) {
 	return ids
 }
 
-// Staying are the nodes that a shard keeps.
+// Staying returns the nodes that are not leaving.
 func (sh *Shard) Staying() (list []*Node) {
 	for _, n := range sh.Nodes {
 		if !n.Leaving {
@@ -82,7 +82,7 @@ func (sh *Shard) Staying() (list []*Node) {
 	return list
 }
 
-// RetireNode has a node end.
+// RetireNode removes a node, or marks it as leaving in cluster mode.
 func (c *Cache) RetireNode(sh *Shard, n *Node) {
 	if c.Cluster {
 		n.Leaving = true
@@ -91,7 +91,7 @@ func (c *Cache) RetireNode(sh *Shard, n *Node) {
 	c.RemoveNode(n.ID)
 }
 
-// RemoveNode forgets a node, and a shard that has none any more.
+// RemoveNode removes a node from the record, and its shard if that becomes empty.
 func (c *Cache) RemoveNode(id string) {
 	for _, sh := range c.Shards {
 		sh.Nodes = slices.DeleteFunc(sh.Nodes, func(n *Node) bool { return n.ID == id })
@@ -99,7 +99,7 @@ func (c *Cache) RemoveNode(id string) {
 	c.Shards = slices.DeleteFunc(c.Shards, func(sh *Shard) bool { return len(sh.Nodes) == 0 })
 }
 
-// NextLeaving is the node that is to leave next, nil if none is: replicas come before their primary.
+// NextLeaving returns the next node to leave the cluster, or nil. Replicas leave before their primary.
 func (c *Cache) NextLeaving() (of *Shard, next *Node) {
 	for _, sh := range c.Shards {
 		for _, n := range sh.Nodes {
@@ -111,11 +111,12 @@ func (c *Cache) NextLeaving() (of *Shard, next *Node) {
 	return of, next
 }
 
-// RetiredAddress is the address of a node that has left. Clients that have not heard of it find another node there, which tells them where their keys are.
+// RetiredAddress is the address of a removed node. Another node serves it for a while, and redirects clients with stale
+// slot maps.
 type RetiredAddress struct {
 	Address string
 	Until   time.Time
 }
 
-// FallbackNode is the node that clients find at former addresses.
+// FallbackNode returns the node that serves retired addresses.
 func (c *Cache) FallbackNode() *Node { return c.Shards[0].Node(c.Shards[0].Primary) }

@@ -1,6 +1,6 @@
 //go:build linux
 
-// agreed: the state that the hosts of a service replicate by a log: who they are, and the records.
+// Replicated: the Raft state machine of a multi-host service, with its hosts and records.
 
 package records
 
@@ -13,27 +13,27 @@ import (
 	quorum "github.com/cachesrv/cachesrv/engine/group/member"
 )
 
-// Replicated never changes: an entry of the log gives another one. It is a quorum.Agreement.
+// Replicated is immutable: applying a log entry returns a new value. It implements quorum.Agreement.
 type Replicated struct {
-	Hosts           *group.State // as members; there is no primary among them
-	Term            uint64       `json:"Reign"` // how many services there have been
-	ConfirmedLeases bool         `json:"Sure"`  // the last one gives leases only while its host is sure to lead: see Hosts.grant
+	Hosts           *group.State // the Raft members
+	Term            uint64       `json:"Reign"` // incremented by each new leader
+	ConfirmedLeases bool         `json:"Sure"`  // the leader grants leases only under confirmed leadership; see package hosts
 	Rows            map[string]map[string]json.RawMessage
 }
 
-// Entry changes records. Only the last service may: one that does not know yet that it is over must not undo what the next one has done.
+// Entry is a log entry that changes records. It applies only in the current term, which fences a deposed leader.
 type Entry struct {
-	Term            uint64 `json:"Reign"`            // whose it is
-	NewTerm         bool   `json:"Begins,omitempty"` // with it this service begins
-	ConfirmedLeases bool   `json:"Sure,omitempty"`   // see agreed
+	Term            uint64 `json:"Reign"`            // of the leader that wrote it
+	NewTerm         bool   `json:"Begins,omitempty"` // the entry starts that term
+	ConfirmedLeases bool   `json:"Sure,omitempty"`   // see Replicated
 	Rows            []Row  `json:",omitempty"`
 }
 
-// Row is a record that is new, has changed or is gone. One without an id only has its table known.
+// Row creates, replaces or deletes a record. A row without an ID only creates its table.
 type Row struct {
 	Table string
 	ID    string          `json:",omitempty"`
-	Text  json.RawMessage `json:",omitempty"` // none: it is gone
+	Text  json.RawMessage `json:",omitempty"` // nil deletes the record
 }
 
 var ErrDeposed = errors.New("another host has taken over the service")

@@ -1,6 +1,6 @@
 //go:build linux
 
-// What hosts agree on, and what each of them makes of it.
+// The Raft state machine and the lease file.
 
 package records
 
@@ -13,7 +13,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/lease"
 )
 
-// enter gives the state behind an entry.
+// enter returns the state after applying an entry.
 func enter(t *testing.T, a *Replicated, e *Entry) (*Replicated, error) {
 	t.Helper()
 	text, err := json.Marshal(e)
@@ -24,7 +24,7 @@ func enter(t *testing.T, a *Replicated, e *Entry) (*Replicated, error) {
 	return next.(*Replicated), err
 }
 
-func TestOnlyTheLastServiceWrites(t *testing.T) {
+func TestOnlyTheCurrentTermWrites(t *testing.T) {
 	text := json.RawMessage(`{"ID":"shop"}`)
 	none := NewReplicated()
 	first, err := enter(t, none, &Entry{Term: 1, NewTerm: true})

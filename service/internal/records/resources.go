@@ -23,7 +23,7 @@ func (g *ParameterGroup) SetTags(tags map[string]string) { g.Tags = tags }
 type User struct {
 	ID, Name, Engine string
 	Access           string            // rules of an ACL, without passwords
-	Passwords        []string          // SHA-256; none: the user needs none
+	Passwords        []string          // SHA-256; empty if no password is required
 	Tags             map[string]string `json:",omitempty"`
 }
 
@@ -31,37 +31,37 @@ func (u *User) SetTags(tags map[string]string) { u.Tags = tags }
 
 type UserGroup struct {
 	ID, Engine string
-	Users      []string          // by their ids
+	Users      []string          // user IDs
 	Tags       map[string]string `json:",omitempty"`
 }
 
 func (g *UserGroup) SetTags(tags map[string]string) { g.Tags = tags }
 
-// ReleasedAddresses is the record of one name, under the ID that releasedID returns.
+// ReleasedAddresses lists the addresses that stay reserved for the name of a cache.
 type ReleasedAddresses struct {
-	Roles map[string]string // by address: what it was used for, as in endpointsOf; "": it is only reserved
+	Roles map[string]string // the former use of each address, or "" if it is only reserved
 }
 
-// Host is what is on record of one.
+// Host describes a host of a multi-host service.
 type Host struct {
 	Address string
 	Zone    string
-	Memory  int64  // that caches may have
+	Memory  int64  // available for caches; 0 if unknown
 	Dir     string // the service's directory there
 }
 
-// LogDelivery is a log that a cache wants to have somewhere else.
+// LogDelivery is the delivery configuration of one log.
 type LogDelivery struct {
 	Log   string // slow-log or engine-log
-	Group string // of CloudWatch's logs: a directory under logs
+	Group string // the CloudWatch log group, which is a directory under logs
 	JSON  bool
 }
 
-// ParameterGroup is a record. Default groups, which nobody can change, are none.
+// ParameterGroup is a custom parameter group. Default groups are immutable and not stored.
 type ParameterGroup struct {
 	Name, Family string
 	Description  string            `json:",omitempty"`
-	Values       map[string]string // that differ from a new group's
+	Values       map[string]string // those that have been set
 	Created      time.Time
 	Tags         map[string]string `json:",omitempty"`
 }
@@ -71,7 +71,7 @@ type Topic struct {
 	Title         string            `json:",omitempty"` // DisplayName
 	Signature     string            // the version of its messages' signatures
 	Tags          map[string]string `json:",omitempty"`
-	Attributes    map[string]string `json:",omitempty"` // that callers have set and that change nothing: see setAttribute
+	Attributes    map[string]string `json:",omitempty"` // stored, but without effect
 	Subscriptions []Subscription
 }
 

@@ -11,23 +11,23 @@ import (
 	"github.com/cachesrv/cachesrv/service/api/autoscaling"
 )
 
-// ScalableTarget is a cache whose size changes by itself: a scalable target, in Application Auto Scaling's words.
+// ScalableTarget is one dimension of a cache that Application Auto Scaling manages.
 type ScalableTarget struct {
 	autoscaling.ScalableTarget
 	Tags       map[string]string `json:",omitempty"`
 	Policies   []autoscaling.ScalingPolicy
 	Actions    []ScheduledAction
-	LastOut    time.Time // when nodes have come, and gone, by a policy
+	LastOut    time.Time // when a policy last scaled out and in
 	LastIn     time.Time
-	InProgress *Activity `json:"Doing,omitempty"` // the change that is not over
+	InProgress *Activity `json:"Doing,omitempty"`
 }
 
 type ScheduledAction struct {
 	autoscaling.ScheduledAction
-	Ran time.Time // the last time that was due
+	Ran time.Time // its last scheduled run
 }
 
-// Activity is a decision, and what has become of it.
+// Activity is a scaling decision and its outcome.
 type Activity struct {
 	autoscaling.ScalingActivity
 	From, To int // nodes

@@ -28,7 +28,7 @@ func SlotCount(text string) (count int) {
 	return count
 }
 
-// MisplacedSlots is how many slots have to move until all shards that stay have as many.
+// MisplacedSlots returns the number of slots to migrate until the remaining shards have equal shares.
 func (c *Cache) MisplacedSlots() (count int) {
 	stay := 0
 	for _, sh := range c.Shards {
@@ -46,7 +46,7 @@ func (c *Cache) MisplacedSlots() (count int) {
 	return count
 }
 
-// SlotRanges are the first and last slots in a text such as 0-5460,8192. What is no slot comes as -1.
+// SlotRanges iterates over the ranges of a text such as 0-5460,8192. An invalid range yields -1, -1.
 func SlotRanges(text string) iter.Seq2[int, int] {
 	return func(yield func(first, last int) bool) {
 		for part := range strings.SplitSeq(text, ",") {

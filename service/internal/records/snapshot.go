@@ -12,21 +12,21 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/datadir"
 )
 
-// Export is where a copy of a snapshot goes.
+// Export is the destination of an exported snapshot.
 type Export struct {
 	Bucket string
-	Name   string // what its files are called, before the number of the shard
+	Name   string // the prefix of its file names
 }
 
 func (e *Export) File(shard string) string { return e.Name + "-" + shard + ".rdb" }
 
-// PointInTime is a group as it was.
+// PointInTime identifies the data of a group at an earlier time.
 type PointInTime struct {
 	Of string
 	At time.Time
 }
 
-// DataOf is where that of a shard does; "": it begins empty.
+// DataOf returns the directory with a shard's staged data, or "" if there is none.
 func (c *Cache) DataOf(sh *Shard) string {
 	if c.StagedData == "" || !c.Cluster {
 		return c.StagedData
@@ -34,7 +34,7 @@ func (c *Cache) DataOf(sh *Shard) string {
 	return filepath.Join(c.StagedData, sh.ID)
 }
 
-// IsComplete tells whether a directory has the files of all shards, and not those of an earlier snapshot of this name.
+// IsComplete reports whether dir has the files of all shards, and not those of an earlier snapshot with the same name.
 func (r *Snapshot) IsComplete(dir string) bool {
 	for shard, size := range r.Sizes {
 		path := filepath.Join(dir, shard+".rdb")
@@ -56,12 +56,12 @@ type Snapshot struct {
 	Status  string // creating, available or failed
 	Source  string // manual or automated
 	Created time.Time
-	Of      *Cache // as it was
+	Of      *Cache // the cache at the time of the snapshot
 	Sizes   map[string]int64
-	Ends    map[string]string `json:",omitempty"` // the last bytes of each file, which have its checksum
-	Final   bool              `json:",omitempty"` // made by the keeper before it ends the cache
-	Export  *Export           `json:",omitempty"` // a copy outside of the service that is being made
-	CopyOf  string            `json:",omitempty"` // the snapshot whose data it is still to get
+	Ends    map[string]string `json:",omitempty"` // the last bytes of each file, which contain its checksum
+	Final   bool              `json:",omitempty"` // created by the controller before it deletes the cache
+	Export  *Export           `json:",omitempty"` // the export in progress
+	CopyOf  string            `json:",omitempty"` // the source of a copy in progress
 	Tags    map[string]string `json:",omitempty"`
 }
 
@@ -69,7 +69,7 @@ const SnapshotFailed = "failed"
 
 func (r *Snapshot) SetTags(tags map[string]string) { r.Tags = tags }
 
-// CopySource is the cache that a new one has its strings from.
+// CopySource is the cache whose strings are copied into a new one.
 type CopySource struct {
 	Group  bool
 	ID     string

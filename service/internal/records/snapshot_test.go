@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestHalfASnapshot: a host that was lost while it made a snapshot does not take its part of it for the whole.
-func TestHalfASnapshot(t *testing.T) {
+// TestIncompleteSnapshot: the files of an interrupted snapshot do not count as complete.
+func TestIncompleteSnapshot(t *testing.T) {
 	dir, r := filepath.Join(t.TempDir(), "monday"), &Snapshot{Sizes: map[string]int64{"0001": 4, "0002": 4}}
 	if (&Snapshot{}).IsComplete(dir) {
 		t.Error("nothing is a whole snapshot")

@@ -41,7 +41,7 @@ func TestTable(t *testing.T) {
 	if c, err := tab.Groups().Change("none", nil); c != nil || err != nil {
 		t.Errorf("%v, %v", c, err)
 	}
-	if err := os.WriteFile(filepath.Join(dir, "half.json.1.tmp"), []byte("{"), 0o600); err != nil { // of a process that was killed
+	if err := os.WriteFile(filepath.Join(dir, "half.json.1.tmp"), []byte("{"), 0o600); err != nil { // left by a crash
 		t.Fatal(err)
 	}
 	if tab = open(); len(tab.Groups().All()) != 1 || !tab.Groups().Rows["shop"].Shards[0].Nodes[0].Synced {
@@ -53,7 +53,7 @@ func TestTable(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "bad.json"), []byte("{"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := OpenStore(backend, false); err == nil { // what is on record must not be forgotten
+	if _, err := OpenStore(backend, false); err == nil { // a damaged record must not be skipped
 		t.Error("a damaged record was passed over")
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/api"
 )
 
-// minuteOfWeek reads a moment such as sun:05:00.
+// minuteOfWeek parses a time such as sun:05:00.
 func minuteOfWeek(text string) (int, bool) {
 	day, clock, _ := strings.Cut(text, ":")
 	at, err := time.Parse("15:04", clock)
@@ -24,15 +24,15 @@ func minuteOfWeek(text string) (int, bool) {
 }
 
 const (
-	minutesPerDay  = 24 * 60 // in minutes, as what follows
+	minutesPerDay  = 24 * 60
 	ShortestWindow = 60
 	MaxRetention   = 35 // days
 )
 
-// Window is a window: when it begins, and how long it lasts.
+// Window has a start and a length in minutes.
 type Window struct{ From, Length int }
 
-// ParseWeekly reads a maintenance window, such as sun:05:00-sun:06:00.
+// ParseWeekly parses a maintenance window, such as sun:05:00-sun:06:00.
 func ParseWeekly(window string) (Window, error) {
 	first, last, _ := strings.Cut(window, "-")
 	from, a := minuteOfWeek(first)
@@ -43,7 +43,7 @@ func ParseWeekly(window string) (Window, error) {
 	return checkLength(Window{from, (to - from + 7*minutesPerDay) % (7 * minutesPerDay)}, "Maintenance")
 }
 
-// ParseDaily does the same for a snapshot window, such as 03:00-04:00.
+// ParseDaily parses a snapshot window, such as 03:00-04:00.
 func ParseDaily(window string) (Window, error) {
 	first, last, _ := strings.Cut(window, "-")
 	from, a := time.Parse("15:04", first)
@@ -61,12 +61,12 @@ func checkLength(w Window, name string) (Window, error) {
 	return w, nil
 }
 
-// Overlaps tells whether a window of each day has a minute in common with one of the week.
+// Overlaps reports whether a daily window overlaps a weekly one.
 func (w Window) Overlaps(week Window) bool {
 	return (w.From-week.From%minutesPerDay+minutesPerDay)%minutesPerDay < week.Length || (week.From%minutesPerDay-w.From+minutesPerDay)%minutesPerDay < w.Length
 }
 
-// DuringWeekly tells whether a moment lies in a maintenance window.
+// DuringWeekly reports whether a time is in a maintenance window.
 func DuringWeekly(window string, now time.Time) bool {
 	first, last, _ := strings.Cut(window, "-")
 	from, _ := minuteOfWeek(first)
@@ -78,7 +78,7 @@ func DuringWeekly(window string, now time.Time) bool {
 	return at >= from || at < to
 }
 
-// DuringDaily tells whether the time of day lies in a window such as 23:00-01:00.
+// DuringDaily reports whether the time of day is in a window such as 23:00-01:00.
 func DuringDaily(window string, now time.Time) bool {
 	from, to, _ := strings.Cut(window, "-")
 	at := now.Format("15:04")

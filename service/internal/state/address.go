@@ -1,6 +1,6 @@
 //go:build linux
 
-// pool: the addresses of endpoints.
+// Allocating the addresses of nodes and endpoints.
 
 package state
 
@@ -14,12 +14,12 @@ import (
 	"syscall"
 )
 
-// pool gives each endpoint an address of its own, so that its port can be the usual one.
+// pool gives each endpoint an address of its own, so that all can use the default port.
 type pool struct {
 	all  netip.Prefix
-	last netip.Addr // the one given last: others come first before an old one is used again
+	last netip.Addr // the last one allocated; allocation is round-robin
 
-	Offered map[string]bool // given out by take, and not on record yet
+	Offered map[string]bool // allocated, but not in a record yet
 }
 
 func NewPool(text string) (*pool, error) {
@@ -32,7 +32,8 @@ func NewPool(text string) (*pool, error) {
 
 var errNoAddress = errors.New("no address is free")
 
-// AllocateAddresses returns n addresses that have no listener on the port. Those that other caches have released come last.
+// AllocateAddresses returns n addresses that have no listener on the port. Those that other caches have released come
+// last. It must be called in a transaction.
 func (s *State) AllocateAddresses(n, port int) (list []string, err error) {
 	used, reserved := s.addressesInUse(), map[string]bool{}
 	for _, r := range s.Released().Rows {
@@ -53,7 +54,7 @@ func (s *State) AllocateAddresses(n, port int) (list []string, err error) {
 			if errors.Is(err, syscall.EADDRINUSE) {
 				continue
 			}
-			if err != nil { // the others will not do either
+			if err != nil { // other addresses would fail too
 				return nil, fmt.Errorf("cannot listen on %s port %d: %w", at, port, errors.Unwrap(err))
 			}
 			l.Close()
@@ -69,8 +70,7 @@ func (s *State) AllocateAddresses(n, port int) (list []string, err error) {
 	return list, nil
 }
 
-// round yields each address once, beginning after the one given last. The first and the last of the range are those of
-// the network and of broadcasts.
+// round yields each address once, starting after the last one allocated. It skips the network and broadcast addresses.
 func (p *pool) round() iter.Seq[netip.Addr] {
 	return func(yield func(netip.Addr) bool) {
 		last := p.last

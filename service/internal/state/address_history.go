@@ -29,7 +29,7 @@ func endpointsOf(c *records.Cache) map[string]*string {
 	return all
 }
 
-// addressesInUse are those of all caches on record.
+// addressesInUse returns the addresses of all caches.
 func (s *State) addressesInUse() map[string]bool {
 	used := map[string]bool{}
 	for _, c := range s.Caches() {
@@ -93,8 +93,8 @@ func putReleased(t records.Table[records.ReleasedAddresses], id string, roles ma
 	return t.Put(id, &records.ReleasedAddresses{Roles: roles})
 }
 
-// releaseAddresses reserves the addresses that a cache had and is about to give up; is: nil if it is being deleted. A
-// failure is only logged, so that a cache can be deleted from a full disk.
+// releaseAddresses reserves the addresses that a cache gives up. is is nil if the cache is being deleted. The write is
+// best effort, so that a cache can be deleted from a full disk.
 func (s *State) releaseAddresses(was, is *records.Cache) error {
 	gone := map[string]string{}
 	for _, f := range was.RetiredAddresses {

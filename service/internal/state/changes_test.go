@@ -1,6 +1,6 @@
 //go:build linux
 
-// What callers change is told when it is done, and once.
+// The events that describe a modification.
 
 package state_test
 
@@ -12,7 +12,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state/statetest"
 )
 
-func TestDifferences(t *testing.T) {
+func TestDescribeChanges(t *testing.T) {
 	was, is := statetest.Sharded(2), statetest.Sharded(2)
 	is.Shards[0].Nodes[2].Leaving = true
 	is.Shards[0].Nodes = append(is.Shards[0].Nodes, &records.Node{ID: "meanwhile", Temporary: true})

@@ -1,6 +1,6 @@
 //go:build linux
 
-// What an earlier service, or an older copy of the records, has left in the directory.
+// Cleaning up after a crashed service, or after the records were restored from a backup.
 
 package state
 
@@ -13,7 +13,8 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
 
-// ResolveNodeOwners sees to it that a node has one keeper. One that was passing from a cluster to a group, or the other way, is the group's unless that has given it away.
+// ResolveNodeOwners ensures that each node belongs to one cache. A node that was being converted between a cluster and
+// a group stays with the group, unless the group retains it as a cluster.
 func (s *State) ResolveNodeOwners() error {
 	for _, c := range s.Groups().All() {
 		for _, sh := range c.Shards {
@@ -30,7 +31,8 @@ func (s *State) ResolveNodeOwners() error {
 	return nil
 }
 
-// RemoveStaleStaging removes data that a service was preparing when it was killed, for caches that are not on record, and what was on its way to other hosts: a later node of the same name would get it.
+// RemoveStaleStaging removes staged data that no cache needs, and undelivered files for other hosts, which a later node
+// with the same name would receive.
 func (s *State) RemoveStaleStaging() error {
 	if err := os.RemoveAll(filepath.Join(s.Options.Dir, datadir.OutgoingDir)); err != nil {
 		return err
@@ -48,7 +50,8 @@ func (s *State) RemoveStaleStaging() error {
 	return err
 }
 
-// quarantineOrphans ends the servers of nodes that no record knows: the records may be an older copy.
+// quarantineOrphans stops the servers of nodes that are in no record, and keeps their data: the records may be an old
+// backup.
 func (s *State) quarantineOrphans() error {
 	known := map[string]bool{}
 	for _, c := range s.Caches() {
@@ -73,7 +76,7 @@ func (s *State) quarantineOrphans() error {
 	return nil
 }
 
-// HasStagedData tells whether this host has the data of a new cache, as far as is on record.
+// HasStagedData reports whether the record says that the cache's data is staged on this host.
 func (s *State) HasStagedData(c *records.Cache) bool {
 	return c.StagedOn == "" || c.StagedOn == s.HostID()
 }

@@ -1,6 +1,6 @@
 //go:build linux
 
-// What a killed service has left half done.
+// Recovery after a crash of the service.
 
 package state_test
 
@@ -14,8 +14,8 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state/statetest"
 )
 
-// TestOneOwner: whatever ends a service while a node goes from a cluster to a group, or back, only one of them has it afterwards.
-func TestOneOwner(t *testing.T) {
+// TestNodeHasOneOwner: after a crash during the conversion between a cluster and a group, only one of them has the node.
+func TestNodeHasOneOwner(t *testing.T) {
 	of := func(id string) []*records.Shard {
 		return []*records.Shard{{ID: "0001", Primary: id, Nodes: []*records.Node{{ID: id}}}}
 	}

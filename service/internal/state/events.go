@@ -1,6 +1,6 @@
 //go:build linux
 
-// What has happened to caches, for DescribeEvents and for those who subscribe to it.
+// Events, for DescribeEvents and for notifications.
 
 package state
 
@@ -12,7 +12,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
 
-// eventsKept is for how long ElastiCache tells of an event.
+// eventsKept is the retention of events in ElastiCache.
 const eventsKept = 14 * 24 * time.Hour
 
 type Event struct {
@@ -33,13 +33,13 @@ func (s *State) RecordEvent(kind, id, format string, values ...any) {
 	})
 }
 
-// Event records an event of a cache, tellNode one of a node. The cache's topic hears of those that ElastiCache sends (topic.go).
+// Event records an event of a cache, and notifies its topic if ElastiCache would.
 func (s *State) Event(c *records.Cache, format string, values ...any) {
 	s.RecordEvent(c.SourceType(), c.ID, format, values...)
 	s.notify(c, c.ID, fmt.Sprintf(format, values...))
 }
 
-// FailoverEvent says that automatic failover has been switched, if it was otherwise before.
+// FailoverEvent records an event if automatic failover has been enabled or disabled.
 func (s *State) FailoverEvent(c *records.Cache, before bool) {
 	if c.AutomaticFailover != before {
 		s.Event(c, "Automatic failover has been turned %s for replication group %s", map[bool]string{true: "on", false: "off"}[c.AutomaticFailover], c.ID)
@@ -48,7 +48,7 @@ func (s *State) FailoverEvent(c *records.Cache, before bool) {
 
 func (s *State) NodeEvent(c *records.Cache, node, format string, values ...any) {
 	text := fmt.Sprintf(format, values...)
-	if c.Kind().Partitioned { // whose nodes callers know by their numbers
+	if c.Kind().Partitioned { // the API identifies these nodes by number
 		node, text = c.ID, strings.ReplaceAll(text, c.ID+".", "")
 	}
 	s.RecordEvent("cache-cluster", node, "%s", text)

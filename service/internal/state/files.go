@@ -37,7 +37,7 @@ func (s *State) replicateFiles(names ...string) (err error) {
 	return nil
 }
 
-// replicateExistingFiles does it with those that only this host has, since it was the only one.
+// replicateExistingFiles replicates the files that this host created while it was the only one.
 func (s *State) replicateExistingFiles() error {
 	names := []string{ca.AuthorityFile, ca.AuthorityKey, signingCert, signingKey}
 	keys, err := filepath.Glob(filepath.Join(s.Options.Dir, "keys", "*.key"))
@@ -50,7 +50,7 @@ func (s *State) replicateExistingFiles() error {
 	return s.replicateFiles(slices.DeleteFunc(names, func(name string) bool { return !datadir.Exists(filepath.Join(s.Options.Dir, name)) })...)
 }
 
-// WatchAuthority installs the next authority when there is one.
+// WatchAuthority installs the next CA when the operator provides one.
 func (s *State) WatchAuthority() {
 	t := time.NewTicker(time.Second)
 	defer t.Stop()

@@ -1,6 +1,6 @@
 //go:build linux
 
-// The hosts of the service, as the one that leads knows them.
+// The hosts of the service, as the leader sees them.
 
 package state
 
@@ -42,7 +42,7 @@ func (s *State) registerSelf() error {
 	if err := s.replicateExistingFiles(); err != nil {
 		return err
 	}
-	for _, c := range s.Caches() { // of when this host was the only one
+	for _, c := range s.Caches() { // created when this host was the only one
 		if c.Shards[0].Nodes[0].Host != "" {
 			continue
 		}
@@ -72,7 +72,7 @@ func (s *State) RecordHost(id string, what records.Host) error {
 	return nil
 }
 
-// MachineOf is the host with an id.
+// MachineOf returns the host with an ID.
 func (s *State) MachineOf(host string) machine.Machine {
 	if s.Fleet == nil || host == "" {
 		return s.Local
@@ -80,20 +80,21 @@ func (s *State) MachineOf(host string) machine.Machine {
 	return s.Fleet.Machine(host)
 }
 
-// HostLost tells that the servers of a host take no writes, since it has not been heard of for too long.
+// HostLost reports whether the lease of a host has expired.
 func (s *State) HostLost(host string) bool {
 	return s.Fleet != nil && host != "" && s.Fleet.Lost(host)
 }
 
-// HostLate tells that a host does not answer at the moment.
+// HostLate reports whether a host has missed heartbeats.
 func (s *State) HostLate(host string) bool {
 	return s.Fleet != nil && host != "" && s.Fleet.Late(host)
 }
 
-// MultiHost tells whether there is more than one host.
+// MultiHost reports whether there is more than one host.
 func (s *State) MultiHost() bool { return len(s.Hosts().Rows) > 1 }
 
-// Zones are three where there is one machine: callers name them, and expect them back. Else they are those of the hosts, some of them twice if there are fewer.
+// Zones returns at least three zones, because callers expect that many. A single host has three nominal ones. Otherwise
+// they are the hosts' zones, repeated if necessary.
 func (s *State) Zones() []string {
 	if !s.MultiHost() {
 		return []string{s.Options.Region + "a", s.Options.Region + "b", s.Options.Region + "c"}
@@ -110,7 +111,7 @@ func (s *State) Zones() []string {
 	return zones
 }
 
-// TotalMemory is what all hosts have for caches; 0: nobody knows.
+// TotalMemory returns the memory of all hosts that is available for caches, or 0 if it is unknown.
 func (s *State) TotalMemory() (all int64) {
 	if s.Fleet == nil {
 		return s.Options.Memory
@@ -124,7 +125,7 @@ func (s *State) TotalMemory() (all int64) {
 	return all
 }
 
-// TranslatePaths changes paths below this host's service directory into those of a node's host.
+// TranslatePaths rewrites the paths in settings from this host's service directory to that of the node's host.
 func (s *State) TranslatePaths(n *records.Node, settings map[string]string) {
 	if s.Fleet == nil || s.Hosts().Rows[n.Host] == nil {
 		return
@@ -142,7 +143,7 @@ func (s *State) OwnZone() string {
 	return self.Zone
 }
 
-// DialNode is a connection to a redis besides its keeper's.
+// DialNode opens a new connection to a node.
 func (s *State) DialNode(c *records.Cache, id string, timeout time.Duration) (*machine.Conn, error) {
 	_, n := c.Find(id)
 	if n == nil {
@@ -151,7 +152,7 @@ func (s *State) DialNode(c *records.Cache, id string, timeout time.Duration) (*m
 	return machine.Connect(s.MachineOf(n.Host), c, id, timeout)
 }
 
-// HostID is this host; "": it is the only one.
+// HostID returns the ID of this host, or "" in a single-host service.
 func (s *State) HostID() string {
 	if s.Fleet == nil {
 		return ""

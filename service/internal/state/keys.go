@@ -1,6 +1,6 @@
 //go:build linux
 
-// Encryption at rest: the keys, and what of them belongs to each file that leaves its node's directory.
+// The keys for encryption at rest.
 
 package state
 
@@ -18,10 +18,10 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
 
-// keyName is the end of a KmsKeyId, which may be an ARN.
+// keyName matches the last part of a KmsKeyId, which may be an ARN.
 var keyName = regexp.MustCompile(`^(?:[^/]*/)?([A-Za-z0-9_-]{1,128})$`)
 
-// KeyFile is where the key of a cache lies. The operator may put one there; else it is made.
+// KeyFile returns the path of a cache's key. The operator may provide the file.
 func (s *State) KeyFile(c *records.Cache) string {
 	name := "default"
 	if m := keyName.FindStringSubmatch(c.Key); m != nil {
@@ -30,7 +30,7 @@ func (s *State) KeyFile(c *records.Cache) string {
 	return filepath.Join(s.Options.Dir, "keys", name+".key")
 }
 
-// PrepareKey makes the key of a new cache if it is not there.
+// PrepareKey creates and replicates the key of a new cache if it does not exist.
 func (s *State) PrepareKey(c *records.Cache) error {
 	if !c.AtRest {
 		if c.Key != "" {
@@ -58,7 +58,7 @@ func (s *State) PrepareKey(c *records.Cache) error {
 	return s.replicateFiles(name)
 }
 
-// DataFS is how the data of a cache is read from outside of its server.
+// DataFS returns the file system through which a cache's data in dir can be read.
 func (s *State) DataFS(c *records.Cache, dir string) (vfs.FS, error) {
 	if !c.AtRest {
 		return vfs.OS, nil

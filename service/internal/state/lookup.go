@@ -21,7 +21,7 @@ func SnapshotNotFound(name string) error {
 	return api.SnapshotNotFoundFault.New("Snapshot %s not found.", name)
 }
 
-// FindUser gives a user by id. The one called default is there from the start, as in ElastiCache.
+// FindUser returns a user by ID, or nil. The user default is built in, as in ElastiCache.
 func (s *State) FindUser(id string) *records.User {
 	if u := s.Users().Rows[id]; u != nil || id != rbac.DefaultUser {
 		return u
@@ -29,17 +29,17 @@ func (s *State) FindUser(id string) *records.User {
 	return &records.User{ID: rbac.DefaultUser, Name: rbac.DefaultUser, Engine: records.EngineRedis, Access: "on ~* +@all"}
 }
 
-// MaxMemory is the limit of each node of a cache: its type's memory less the reserved part.
+// MaxMemory returns the maxmemory of a cache's nodes: the memory of their type less the reserved part.
 func (s *State) MaxMemory(c *records.Cache) int64 {
 	return parameters.MaxMemory(s.FindParameters(c.Parameters), c)
 }
 
-// NetworkRules is used with s.mu held.
+// NetworkRules returns the rules for who may connect to caches.
 func (s *State) NetworkRules() records.NetworkRules {
 	return records.NetworkRules{Networks: s.Networks().Rows, Subnets: s.SubnetGroups().Rows}
 }
 
-// FindParameters gives a group by name, also a default one.
+// FindParameters returns a custom or default parameter group, or nil.
 func (s *State) FindParameters(name string) *records.ParameterGroup {
 	if g := s.ParameterGroups().Rows[name]; g != nil {
 		return g
@@ -56,12 +56,12 @@ func (s *State) FindParameters(name string) *records.ParameterGroup {
 	return g
 }
 
-// ApplyParameters writes what a cache's group says into settings, and gives how many percent of the memory are kept from data.
+// ApplyParameters writes a cache's parameters into settings, and returns the percentage of reserved memory.
 func (s *State) ApplyParameters(c *records.Cache, settings map[string]string) (reserved int64) {
 	return parameters.Apply(s.FindParameters(c.Parameters), c, settings)
 }
 
-// ParameterOf is the value that a parameter has for a cache; "": the setting's default.
+// ParameterOf returns the value of a parameter for a cache, or "" for the setting's default.
 func (s *State) ParameterOf(c *records.Cache, p *parameters.Parameter) string {
 	return parameters.ValueFor(s.FindParameters(c.Parameters), c, p)
 }

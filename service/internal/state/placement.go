@@ -1,6 +1,6 @@
 //go:build linux
 
-// Which host a node is on. The nodes of a shard are on different ones, unless there is only one host.
+// Placing nodes on hosts. The nodes of a shard are on different hosts, unless there is only one.
 
 package state
 
@@ -14,7 +14,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
 
-// AllocatedMemory is how much memory of each host its nodes have.
+// AllocatedMemory returns the memory of the nodes on each host.
 func (s *State) AllocatedMemory() map[string]int64 {
 	used := map[string]int64{}
 	for _, c := range s.Caches() {
@@ -23,7 +23,7 @@ func (s *State) AllocatedMemory() map[string]int64 {
 	return used
 }
 
-// PlaceNodes gives the nodes of a record a host that have none yet, and refuses what no host has room for.
+// PlaceNodes assigns hosts to the new nodes of a record, and rejects it if the hosts lack capacity.
 func (s *State) PlaceNodes(c *records.Cache) error {
 	if s.Fleet == nil {
 		return nil
@@ -68,11 +68,12 @@ func (s *State) PlaceNodes(c *records.Cache) error {
 	return nil
 }
 
-// HostFor chooses the host of one more node; "": none has room, or each has one of the shard already. The zone is a wish.
+// HostFor chooses the host for another node of a shard, preferably in zone. It returns "" if every host is full or
+// already has a node of the shard.
 func (s *State) HostFor(c *records.Cache, sh *records.Shard, zone string, used map[string]int64) (best string) {
 	in := map[string]int{}   // nodes of this shard by zone
 	on := map[string]int{}   // nodes of this cache by host
-	near := map[string]int{} // those of a memcached by zone: one is enough, if it has hosts for all
+	near := map[string]int{} // other Memcached nodes by zone: they stay in one zone if it has enough hosts
 	for _, other := range c.Shards {
 		for _, n := range other.Nodes {
 			if on[n.Host]++; n.Host == "" {
@@ -107,7 +108,7 @@ func (s *State) HostFor(c *records.Cache, sh *records.Shard, zone string, used m
 	return best
 }
 
-// hostList tells of all hosts.
+// hostList describes all hosts for an error message.
 func (s *State) hostList(used map[string]int64) string {
 	var list []string
 	for id, h := range s.Hosts().Rows {

@@ -25,18 +25,18 @@ import (
 	"github.com/cachesrv/cachesrv/service/subscriber"
 )
 
-// Options are what `cachesrv service` is told.
+// Options are documented at service.Options.
 type Options struct {
-	Dir       string         // absolute
-	Program   string         // the cachesrv that caches run
-	Region    string         // in names and zones
-	URL       string         // where others find the API
-	Addresses string         // where endpoints lie, as in 127.10.0.0/16
-	Memory    int64          // of this host, that caches may have together; 0: not known
-	Buckets   backup.Account // of the S3-compatible store; without an Endpoint there is none
+	Dir       string // absolute
+	Program   string
+	Region    string
+	URL       string
+	Addresses string
+	Memory    int64
+	Buckets   backup.Account
 	Log       hclog.Logger
 
-	ReplaceAfter time.Duration // for how long a host may be away until its nodes are made anew on others
+	ReplaceAfter time.Duration
 }
 
 // State is open until Close. Begin and Pin return copies that differ only in their view of the records, so all
@@ -133,7 +133,7 @@ func (s *State) Start(name string, f func()) {
 	})
 }
 
-// recoverDirectory opens everything that is on record, and removes what is left of earlier services.
+// recoverDirectory opens the journals, and cleans up after earlier services.
 func (s *State) recoverDirectory() (err error) {
 	in := func(name string) string { return filepath.Join(s.Options.Dir, name) }
 
@@ -162,14 +162,14 @@ func (s *State) recoverDirectory() (err error) {
 	return s.quarantineOrphans()
 }
 
-// halt has nothing more begin, and tells what runs to end.
+// Halt cancels the context and prevents new goroutines from starting.
 func (s *State) Halt() {
 	s.tasks.closing.Lock()
 	defer s.tasks.closing.Unlock()
 	s.tasks.stop()
 }
 
-// Close ends the service, and returns when nothing of it runs any more. The caches go on.
+// Close stops the service and waits for its goroutines. The nodes keep running.
 func (s *State) Close() {
 	s.Halt()
 	s.tasks.running.Wait()
@@ -182,7 +182,7 @@ func (s *State) Close() {
 
 func (s *State) NodeDir(id string) string { return filepath.Join(s.Options.Dir, "nodes", id) }
 
-// CreateCache records a new cache and has it kept.
+// CreateCache stores a new cache, whose controller starts after the commit.
 func (s *State) CreateCache(c *records.Cache) error {
 	c.Fresh = true
 	if err := s.InsertCache(c); err != nil {
@@ -194,7 +194,8 @@ func (s *State) CreateCache(c *records.Cache) error {
 	return nil
 }
 
-// ChangeCache records what f makes of a copy of a cache, and has its keeper look.
+// ChangeCache applies f to a copy of a cache's record, places new nodes, and stores the result. It returns nil, nil if
+// there is no such cache.
 func (s *State) ChangeCache(group bool, id string, f func(c *records.Cache) error) (_ *records.Cache, err error) {
 	s = s.Begin()
 	defer s.End(&err)
@@ -229,7 +230,7 @@ func (s *State) RemoveCache(c *records.Cache) (err error) {
 	return s.TableOf(c.Group).Remove(c.ID)
 }
 
-// Await waits until done says so after some change, for a while at most, or until the caller leaves. done is called with s.mu held.
+// Await calls done after each commit until it returns true, the limit has passed or ctx is canceled.
 func (s *State) Await(ctx context.Context, limit time.Duration, done func() bool) {
 	end := time.NewTimer(limit)
 	defer end.Stop()
@@ -250,7 +251,7 @@ func (s *State) Await(ctx context.Context, limit time.Duration, done func() bool
 	}
 }
 
-// ARN names a thing as Amazon's tools expect.
+// ARN returns the ARN of an ElastiCache resource.
 func (s *State) ARN(kind, id string) string {
 	return strings.Join([]string{"arn:aws:elasticache", s.Options.Region, Account, kind, id}, ":")
 }
@@ -271,14 +272,14 @@ func (s *State) InsertCache(c *records.Cache) (err error) {
 	return s.TableOf(c.Group).Put(c.ID, c)
 }
 
-// openMetrics opens what was measured, and the alarms.
+// openMetrics opens the stores of metrics and alarms.
 func (s *State) openMetrics(dir, alarms string) (err error) {
 	if s.Metrics, err = metrics.Open(dir); err != nil {
 		return err
 	}
 	tell := func(kind, id, text string) { s.RecordEvent(kind, id, "%s", text) }
 	if s.Alarms, err = metrics.OpenAlarms(alarms, s.MetricQueries(), tell); err != nil {
-		s.Log.Error("cannot load the alarms: starting without them", "error", err) // the caches matter more
+		s.Log.Error("cannot load the alarms: starting without them", "error", err) // caches must be managed regardless
 	}
 	s.Alarms.Topics = s
 	return nil
@@ -288,10 +289,10 @@ func (s *State) MetricQueries() *metrics.Answers {
 	return &metrics.Answers{Store: s.Metrics, Now: time.Now, Region: s.Options.Region}
 }
 
-// activitiesKept is for how long Application Auto Scaling tells of one.
+// activitiesKept is the retention of activities in Application Auto Scaling.
 const activitiesKept = 6 * 7 * 24 * time.Hour
 
-// Pause waits a little, unless the service ends.
+// Pause sleeps briefly, or returns an error if the service stops.
 func (s *State) Pause() error {
 	select {
 	case <-time.After(10 * time.Millisecond):

@@ -12,7 +12,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/machine"
 )
 
-// TestClose: nothing of a service runs when Close returns, and nothing begins afterwards.
+// TestClose: Close waits for all goroutines, and none starts afterwards.
 func TestClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, err := Open(Options{Dir: t.TempDir(), Addresses: "127.99.0.0/16", Log: hclog.NewNullLogger()}, machine.NewLocal(t.TempDir(), "", hclog.NewNullLogger()), nil)
@@ -22,7 +22,7 @@ func TestClose(t *testing.T) {
 		ended := false
 		s.Start("work", func() {
 			<-s.Ctx.Done()
-			time.Sleep(time.Second) // by the test's own clock
+			time.Sleep(time.Second) // virtual time
 			ended = true
 		})
 		if s.Close(); !ended {

@@ -1,6 +1,6 @@
 //go:build linux
 
-// topic: who hears of alarms and events. Package subscriber brings him the messages.
+// Publishing alarms and events to topics. Package subscriber delivers the messages.
 
 package state
 
@@ -26,7 +26,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/subscriber"
 )
 
-// SubscribersFile is the operator's list of those who may be told, in the service's directory. It is read at each use.
+// SubscribersFile is the operator's list of allowed endpoints, in the service's directory. It is read at each use.
 const SubscribersFile = "subscribers"
 
 func (s *State) AllowedSubscribers() (*subscriber.Allowed, error) {
@@ -46,18 +46,18 @@ func (s *State) TopicOf(arn string) *records.Topic {
 	return s.Topics().Rows[name]
 }
 
-// HasTopic is for those who are about to publish there later.
+// HasTopic reports whether a topic exists.
 func (s *State) HasTopic(arn string) bool {
 	return s.TopicOf(arn) != nil
 }
 
-// Publish sends a text to all who have subscribed to a topic.
+// Publish sends a message to all subscribers of a topic.
 func (s *State) Publish(arn, subject, text string) error {
 	_, err := s.PublishMessage(arn, subject, func(string) string { return text }, nil)
 	return err
 }
 
-// PublishMessage does it with a text for each protocol.
+// PublishMessage is like Publish, with attributes and a text for each protocol.
 func (s *State) PublishMessage(arn, subject string, textFor func(protocol string) string, attributes map[string]subscriber.Attribute) (id string, err error) {
 	t := s.TopicOf(arn)
 	if t == nil {
@@ -73,10 +73,11 @@ func (s *State) PublishMessage(arn, subject string, textFor func(protocol string
 	return m.ID, err
 }
 
-// notification is an event on its way to the topic of its cache.
+// notification is an event that is queued for the topic of its cache.
 type notification struct{ topic, text string }
 
-// notificationNames are what ElastiCache calls the events of which it tells a cache's topic. Others are in DescribeEvents alone.
+// notificationNames are ElastiCache's names for the events that it publishes. Other events appear only in
+// DescribeEvents.
 var notificationNames = []struct {
 	text *regexp.Regexp
 	name string
@@ -99,7 +100,7 @@ var notificationNames = []struct {
 	{regexp.MustCompile(`^Auto scaling cannot`), "ReplicationGroupScalingFailed"},
 }
 
-// notify tells the topic of a cache, NotificationTopicArn, of an event of the cache or a node. Who calls may hold s.mu, so another goroutine does it.
+// notify queues an event for the cache's topic. In a transaction, it does so after the commit.
 func (s *State) notify(c *records.Cache, id, text string) {
 	if c.Topic == "" || c.TopicInactive {
 		return
@@ -119,7 +120,7 @@ func (s *State) notify(c *records.Cache, id, text string) {
 	}
 }
 
-// PublishNotifications publishes what notify leaves.
+// PublishNotifications publishes queued events until the service stops.
 func (s *State) PublishNotifications() {
 	for {
 		select {
@@ -133,7 +134,7 @@ func (s *State) PublishNotifications() {
 	}
 }
 
-// SigningPath is where the certificate lies by which subscribers can check messages.
+// SigningPath is the URL path of the certificate with which subscribers verify messages.
 const SigningPath = "/messages.pem"
 
 const (
@@ -141,7 +142,7 @@ const (
 	signingKey  = "messages.key"
 )
 
-// signer reads the key that messages are signed with, or makes it.
+// signer loads or creates the key that signs messages.
 func (s *State) signer() (*subscriber.Signer, error) {
 	path := filepath.Join(s.Options.Dir, signingKey)
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
@@ -172,7 +173,7 @@ func (s *State) signer() (*subscriber.Signer, error) {
 	return &subscriber.Signer{Key: key, Certificate: s.Options.URL + SigningPath}, err
 }
 
-// ServeSigning answers with the certificate, which anybody may have.
+// ServeSigning responds with the public certificate.
 func (s *State) ServeSigning(w http.ResponseWriter, r *http.Request) {
 	http.ServeFile(w, r, filepath.Join(s.Options.Dir, signingCert))
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state/statetest"
 )
 
-// TestRecordOfBefore: what the version before was making has to say from what it begins, or it would be empty after the loss of the data.
-func TestRecordOfBefore(t *testing.T) {
+// TestRecordOfAnEarlierRelease: a record of an earlier release that was being restored is marked as fresh, so that lost data is
+// staged again.
+func TestRecordOfAnEarlierRelease(t *testing.T) {
 	s := statetest.New(t)
 	for _, c := range []*records.Cache{{ID: "restored", CacheStatus: records.CacheStatus{Status: records.StatusCreating, StagedData: "/elsewhere"}}, {ID: "around-a-cluster", CacheStatus: records.CacheStatus{Status: records.StatusCreating}}, {ID: "old", CacheStatus: records.CacheStatus{Status: records.StatusAvailable}}} {
 		if err := s.Clusters().Put(c.ID, c); err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// Sharded is a group in cluster mode with so many replicas in each shard.
+// Sharded returns a group in cluster mode with the given number of replicas in each shard.
 func Sharded(replicas ...int) *records.Cache {
 	c := &records.Cache{ID: "shop", Group: true, CacheSpec: records.CacheSpec{Engine: records.EngineRedis, Port: 6379, Cluster: true, AutomaticFailover: true, NodeType: "cache.t4g.micro"}}
 	for i, count := range replicas {
