@@ -1,4 +1,4 @@
-// Actions, and the functions that answer them.
+// Actions and their handlers.
 
 package api
 
@@ -11,17 +11,17 @@ import (
 	"strings"
 )
 
-// Model is the API of one of Amazon's services. Clients say by its version or its target which one they mean.
+// Model describes the API of one AWS service. Clients select it by version or by target.
 type Model struct {
 	Name      string
 	Version   string
 	Namespace string    // of its XML
-	Target    string    // "" if its clients send nothing but forms
-	Invalid   Fault     // what it calls a request that is wrong in itself
+	Target    string    // "" if its clients send only forms
+	Invalid   Fault     // its error for a malformed request
 	Actions   []*Action // by name
 }
 
-// Find gives the action of a name, nil if there is none.
+// Find returns the action with a name, or nil.
 func (m *Model) Find(name string) *Action {
 	at, found := slices.BinarySearchFunc(m.Actions, name, func(a *Action, name string) int { return strings.Compare(a.Name, name) })
 	if !found {
@@ -30,49 +30,49 @@ func (m *Model) Find(name string) *Action {
 	return m.Actions[at]
 }
 
-// Action is one thing that callers can ask for.
+// Action is one operation of an API.
 type Action struct {
 	Name   string
-	Absent bool         // nobody answers it, so what it takes and gives is not told
+	Absent bool         // it has no handler, and no input and output types
 	In     reflect.Type // a structure, as are all inputs and outputs
 	Out    reflect.Type
-	paging *Paging // nil: everything comes at once
+	paging *Paging // nil if the action is not paginated
 }
 
-// NewAction makes an action of the types of its input and output.
+// NewAction returns an action with the given input and output types.
 func NewAction[In, Out any](name string) *Action {
 	a := &Action{Name: name, In: reflect.TypeFor[In](), Out: reflect.TypeFor[Out]()}
 	a.paging = pagingOf(a)
 	return a
 }
 
-// AbsentAction makes one that is known by its name alone.
+// AbsentAction returns an action that is known only by name.
 func AbsentAction(name string) *Action {
 	return &Action{Name: name, Absent: true, In: reflect.TypeFor[struct{}](), Out: reflect.TypeFor[struct{}]()}
 }
 
-// read makes an input of a form.
+// read decodes a form into an input.
 func (a *Action) read(form url.Values) (any, error) {
 	in := reflect.New(a.In).Interface()
-	if a.Absent { // whatever it says
+	if a.Absent { // regardless of its parameters
 		return in, nil
 	}
 	return in, decodeForm(form, in)
 }
 
-// Paging says how the action gives its answer in pages, nil if it does not.
+// Paging describes the action's pagination, or returns nil.
 func (a *Action) Paging() *Paging { return a.paging }
 
-// Table says who answers which action.
+// Table maps the names of actions to their handlers.
 type Table map[string]Handler
 
-// Handler is a function that answers an action.
+// Handler implements an action.
 type Handler struct {
 	in, out reflect.Type
 	call    func(ctx context.Context, in any) (any, error)
 }
 
-// Handle makes a handler of a function. Its error is an *[Error], or the fault of the service.
+// Handle returns a handler for f. An error that is not an *[Error] is reported as an internal failure.
 func Handle[In, Out any](f func(context.Context, *In) (*Out, error)) Handler {
 	return Handler{reflect.TypeFor[In](), reflect.TypeFor[Out](), func(ctx context.Context, in any) (any, error) {
 		out, err := f(ctx, in.(*In))
@@ -83,7 +83,7 @@ func Handle[In, Out any](f func(context.Context, *In) (*Out, error)) Handler {
 	}}
 }
 
-// check panics for a row that cannot work: it is a mistake in the program.
+// check panics if a handler does not match its action, which is a programming error.
 func (t Table) check(m *Model) {
 	for name, h := range t {
 		a := m.Find(name)

@@ -1,4 +1,4 @@
-// Errors, as callers get them.
+// API errors.
 
 package api
 
@@ -8,17 +8,17 @@ import (
 	"net/http"
 )
 
-// Error is what a caller is told. SDKs tell errors apart by the code.
+// Error is an error response. SDKs distinguish errors by their code.
 type Error struct {
-	Name    string // what it is called in JSON and CBOR; "" is the code
+	Name    string // its name in JSON and CBOR; "" for the code
 	Code    string
 	Message string
-	Status  int // of HTTP; 0 is 400
+	Status  int // the HTTP status; 0 for 400
 }
 
 func (e *Error) Error() string { return e.Code + ": " + e.Message }
 
-// blame says who has to do something about it.
+// blame returns whether the client or the server is at fault.
 func (e *Error) blame() string {
 	if e.Status < http.StatusInternalServerError {
 		return "Sender"
@@ -33,13 +33,13 @@ type Fault struct {
 	Status int
 }
 
-// New makes an error of this kind.
+// New returns an error of this kind.
 func (f Fault) New(format string, values ...any) *Error {
 	return &Error{Name: f.Name, Code: f.Code, Message: fmt.Sprintf(format, values...), Status: f.Status}
 }
 
-// inItsWords has an error about a request that is wrong in itself say so as this API does.
-func (m *Model) inItsWords(err error) error {
+// translate translates a validation error into this API's equivalent.
+func (m *Model) translate(err error) error {
 	var e *Error
 	if !errors.As(err, &e) || e.Code != InvalidParameterValueException.Code || m.Invalid.Code == "" {
 		return err
@@ -47,7 +47,7 @@ func (m *Model) inItsWords(err error) error {
 	return &Error{Name: m.Invalid.Name, Code: m.Invalid.Code, Message: e.Message, Status: m.Invalid.Status}
 }
 
-// Errors that every API of this family has, and no model lists.
+// Errors that all of these APIs have, and that no model lists.
 var (
 	internalFailure       = Fault{"", "InternalFailure", http.StatusInternalServerError}
 	notImplemented        = Fault{"", "NotImplemented", http.StatusNotImplemented}

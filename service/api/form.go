@@ -1,4 +1,4 @@
-// Forms to inputs.
+// Decoding forms into inputs.
 
 package api
 
@@ -14,22 +14,21 @@ import (
 	"unicode/utf8"
 )
 
-// parameter is one value of a form. A decoder goes down its name, as in Tags.Tag.1.Key.
+// parameter is one value of a form. The decoder descends along its name, such as Tags.Tag.1.Key.
 type parameter struct {
-	name  string // whole, for errors
-	rest  string // what is left of the name below here
+	name  string // the full name, for errors
+	rest  string // the part of the name that has not been consumed
 	value string
 }
 
-// next cuts the first word off the rest.
+// next consumes the next component of the name.
 func (p parameter) next() (string, parameter) {
 	word, rest, _ := strings.Cut(p.rest, ".")
 	p.rest = rest
 	return word, p
 }
 
-// decodeForm fills an input. It recurses as deep as the type does, whatever the form says, and makes nothing that the form
-// has not sent a value for.
+// decodeForm fills an input. Recursion is bounded by the depth of the type, and nothing is allocated for absent values.
 func decodeForm(form url.Values, into any) error {
 	list := make([]parameter, 0, len(form))
 	for _, name := range slices.Sorted(maps.Keys(form)) {
@@ -69,7 +68,7 @@ func decodeStructure(v reflect.Value, list []parameter, at string) error {
 	return nil
 }
 
-// blank tells that a value was given and says nothing. Zero and false do say something.
+// blank reports whether a value is present but empty. Zero and false are not empty.
 func blank(v reflect.Value) bool {
 	return (v.Kind() == reflect.String || v.Kind() == reflect.Slice || v.Kind() == reflect.Map) && v.Len() == 0
 }
@@ -87,8 +86,8 @@ func decodeMember(v reflect.Value, m Member, list []parameter) error {
 	return decodeValue(v, m.Enum, list)
 }
 
-// decodeList takes Tags.Tag.1 and Tags.member.1. Elements come in the order of their numbers, which may have gaps. The list's
-// bare name is an empty list.
+// decodeList takes Tags.Tag.1 and Tags.member.1. Elements come in the order of their numbers, which may have gaps. The
+// list's bare name is an empty list.
 func decodeList(v reflect.Value, m Member, list []parameter) error {
 	elements := map[int][]parameter{}
 	for _, p := range list {
@@ -119,7 +118,8 @@ func decodeList(v reflect.Value, m Member, list []parameter) error {
 	return nil
 }
 
-// decodeMap takes Attributes.entry.1.key and Attributes.entry.1.value, or Name and Value; and Attributes.word, which is what JSON becomes.
+// decodeMap takes Attributes.entry.1.key and Attributes.entry.1.value, or Name and Value; and Attributes.word, which is
+// what JSON becomes.
 func decodeMap(v reflect.Value, list []parameter) error {
 	element := v.Type().Elem()
 	keys, values := map[string]string{}, map[string][]parameter{} // by the number of the entry
@@ -127,7 +127,7 @@ func decodeMap(v reflect.Value, list []parameter) error {
 		word, below := p.next()
 		if word != "entry" {
 			if element.Kind() != reflect.Struct {
-				word, below.rest = p.rest, "" // a key may have points
+				word, below.rest = p.rest, "" // a key may contain dots
 			}
 			if word != "" {
 				keys["."+word], values["."+word] = word, append(values["."+word], below)
@@ -164,7 +164,7 @@ func decodeMap(v reflect.Value, list []parameter) error {
 	return nil
 }
 
-// prefix is what stands in front of the rest of a parameter's name.
+// prefix returns the consumed part of a parameter's name.
 func prefix(p parameter) string { return strings.TrimSuffix(p.name, p.rest) }
 
 func decodeValue(v reflect.Value, enum []string, list []parameter) error {
@@ -182,7 +182,7 @@ func decodeValue(v reflect.Value, enum []string, list []parameter) error {
 	return nil
 }
 
-// setValue reads a number, a switch, a time or a word. If it cannot, it says what should have been there.
+// setValue parses a number, a boolean, a time or a string. On failure it describes the expected value.
 func setValue(v reflect.Value, text string) (wanted string) {
 	if v.Kind() == reflect.Pointer {
 		v.Set(reflect.New(v.Type().Elem()))

@@ -53,7 +53,7 @@ func TestFormsBecomeInputs(t *testing.T) {
 	}
 }
 
-// TestMaps has the ways in which clients write them: in forms with two pairs of names, and in JSON, which becomes the last one.
+// TestMaps covers the encodings of maps: two spellings in forms, and the one that JSON is converted to.
 func TestMaps(t *testing.T) {
 	type part struct{ Type, Text string }
 	type input struct {
@@ -103,7 +103,7 @@ func TestFormsThatAreRefused(t *testing.T) {
 	}
 }
 
-// FuzzForm sends any form to any action: it is decoded or refused, and the error is one that callers can read.
+// FuzzForm sends arbitrary forms to all actions. Each is decoded, or rejected with an API error.
 func FuzzForm(f *testing.F) {
 	f.Add("CreateReplicationGroup", "ReplicationGroupId=g&ReplicationGroupDescription=d&Tags.Tag.1.Key=a")
 	f.Add("CreateCacheCluster", "CacheClusterId=a&Tags.member.99999999999.Key=a&Port=1")
@@ -123,7 +123,7 @@ func FuzzForm(f *testing.F) {
 			}
 			return
 		}
-		// What was understood can be said again.
+		// A decoded input can be encoded again.
 		if out := encodeAnswer(ElastiCache, &Action{Name: a.Name, Out: a.In}, in, "id"); strings.Count(string(out), "<RequestId>") != 1 {
 			t.Fatalf("%q: %s", form, out)
 		}

@@ -1,4 +1,4 @@
-// Long lists come in pages: the caller says how many entries he takes, and shows the marker of one page to get the next.
+// Pagination: the client specifies a page size, and passes each page's marker to get the next.
 
 package api
 
@@ -17,14 +17,14 @@ const (
 	pageMost    = 100
 )
 
-// Paging names the members of an action that are about pages. The model has two sets of words for the same thing.
+// Paging names the pagination members of an action. The model has two naming schemes for them.
 type Paging struct {
 	Marker, Limit string
 	Inner         string // the member of the output that has the list and the marker, "" for the output itself
 	List          string
 }
 
-// pagingOf finds them in the types, nil if there are none. The list of an output with several is its first.
+// pagingOf finds the pagination members, or returns nil. If an output has several lists, the first is paginated.
 func pagingOf(a *Action) *Paging {
 	p := &Paging{Marker: "Marker", Limit: "MaxRecords"}
 	if _, ok := a.In.FieldByName("NextToken"); ok {
@@ -46,7 +46,7 @@ func pagingOf(a *Action) *Paging {
 	return nil
 }
 
-// cut leaves the page in out that in asks for.
+// cut reduces out to the page that in requests.
 func (p *Paging) cut(in, out any) error {
 	from, to := reflect.ValueOf(in).Elem(), reflect.ValueOf(out).Elem()
 	if p.Inner != "" {
@@ -79,7 +79,7 @@ func (p *Paging) cut(in, out any) error {
 	return nil
 }
 
-// sortKey orders records of what happened by time, newest first, and resources by their ARN or name.
+// sortKey orders events by time, newest first, and resources by ARN or name.
 func sortKey(v reflect.Value) string {
 	for _, name := range []string{"Date", "StartTime"} { // of events and scaling activities
 		if at := v.FieldByName(name); at.IsValid() && !v.FieldByName("Schedule").IsValid() {
@@ -87,7 +87,8 @@ func sortKey(v reflect.Value) string {
 		}
 	}
 	key := v.Field(0).String()
-	for _, name := range []string{"EngineVersion", "ScalableTargetARN", "ScheduledActionARN"} { // where the first member is not unique
+	// Where the first member is not unique.
+	for _, name := range []string{"EngineVersion", "ScalableTargetARN", "ScheduledActionARN"} {
 		if part := v.FieldByName(name); part.IsValid() && !v.FieldByName("ARN").IsValid() {
 			key += " " + part.String()
 		}

@@ -1,4 +1,4 @@
-// The server: from a request to its answer.
+// Server: the path of an HTTP request.
 
 package api
 
@@ -22,16 +22,16 @@ import (
 // maxRequest is far above what callers send: five hundred shards, each with its slots and zones, take 200 KB.
 const maxRequest = 1 << 20
 
-// requestPatience is how long a caller may take to send one. The answer may take any time.
-const requestPatience = 30 * time.Second
+// requestTimeout limits the time to read a request. Responses have no limit.
+const requestTimeout = 30 * time.Second
 
-// Options are what a server can be told.
+// Options configure a Server.
 type Options struct {
-	Keys map[string]string // secrets by access key; without any, only this machine may call
-	Log  hclog.Logger      // nil: none
+	Keys map[string]string // secrets by access key; without any, only local clients are admitted
+	Log  hclog.Logger      // may be nil
 }
 
-// Server answers the actions of ElastiCache, and of other APIs that were added, over HTTP.
+// Server serves ElastiCache's API, and the APIs that are added, over HTTP.
 type Server struct {
 	apis     []served // ElastiCache is the first
 	options  Options
@@ -43,7 +43,8 @@ type served struct {
 	table Table
 }
 
-// NewServer makes a server of the functions in table, which must not change any more. It panics if one of them does not fit its action.
+// NewServer returns a server for table, which must not be modified afterwards. It panics if a handler does not match
+// its action.
 func NewServer(table Table, options Options) *Server {
 	if options.Log == nil {
 		options.Log = hclog.NewNullLogger()
@@ -51,7 +52,7 @@ func NewServer(table Table, options Options) *Server {
 	return (&Server{options: options, throttle: page.NewThrottle(options.Log)}).Add(ElastiCache, table)
 }
 
-// Add has the server answer another API too, before it serves its first request.
+// Add adds another API. It must be called before the first request.
 func (s *Server) Add(m *Model, table Table) *Server {
 	table.check(m)
 	s.apis = append(s.apis, served{m, table})
@@ -69,7 +70,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			told = internalFailure.New("%v", err)
 		}
 		status, answer = cmp.Or(told.Status, http.StatusBadRequest), form.refuse(model, told, id)
-		header.Set("X-Amzn-Query-Error", told.Code+";"+told.blame()) // JSON and CBOR have names, old programs know the codes
+		// JSON and CBOR use names, but older programs expect the codes
+		header.Set("X-Amzn-Query-Error", told.Code+";"+told.blame())
 		s.options.Log.Debug("an API request was refused", "id", id, "from", r.RemoteAddr, "error", told)
 	}
 	header.Set("Content-Type", form.kind)
@@ -79,20 +81,20 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		header.Set("Smithy-Protocol", protocolCBOR)
 	}
 	w.WriteHeader(status)
-	_, _ = w.Write(answer) // a caller who has left misses nothing
+	_, _ = w.Write(answer) // the client may have disconnected
 }
 
-// answer gives an action's result as its caller wants it written. The model becomes that of the API that was asked.
+// answer executes a request and returns the encoded result. It sets the model to that of the requested API.
 func (s *Server) answer(w http.ResponseWriter, r *http.Request, form *wire, model **Model, id string) ([]byte, error) {
-	// Pages of other sites can make a browser GET anything, without a word about where the request is from.
+	// Any site can make a browser send a GET, without a header that reveals its origin.
 	if r.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)
 		return nil, wrongMethod.New("This is an ElastiCache API endpoint for clients such as aws --endpoint-url. It accepts POST requests.")
 	}
-	patience := http.NewResponseController(w) // what it does not support, tests do not need
-	_ = patience.SetReadDeadline(time.Now().Add(requestPatience))
+	deadlines := http.NewResponseController(w) // test recorders do not support deadlines
+	_ = deadlines.SetReadDeadline(time.Now().Add(requestTimeout))
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxRequest))
-	_ = patience.SetReadDeadline(time.Time{})
+	_ = deadlines.SetReadDeadline(time.Time{})
 	if err != nil {
 		var long *http.MaxBytesError
 		if errors.As(err, &long) {
@@ -118,7 +120,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, form *wire, mode
 	}
 	in, err := a.read(input)
 	if err != nil {
-		return nil, asked.model.inItsWords(err)
+		return nil, asked.model.translate(err)
 	}
 	out, err := s.call(r.Context(), asked, a, in)
 	if err != nil {
@@ -126,13 +128,13 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, form *wire, mode
 	}
 	if a.paging != nil {
 		if err := a.paging.cut(in, out); err != nil {
-			return nil, asked.model.inItsWords(err)
+			return nil, asked.model.translate(err)
 		}
 	}
 	return form.answer(asked.model, a, out, id)
 }
 
-// find gives the API of a version or a target. A form without a version is for ElastiCache.
+// find returns the API for a version or a target. A form without a version is for ElastiCache.
 func (s *Server) find(of, action string) (served, error) {
 	if action == "" {
 		return served{}, missingAction.New("The request has no Action.")
@@ -145,7 +147,7 @@ func (s *Server) find(of, action string) (served, error) {
 	return served{}, invalidAction.New("Unknown API %q. This service implements ElastiCache API version %s.", of, ElastiCache.Version)
 }
 
-// call has the action's function answer. One that panics costs only its own caller an answer.
+// call runs the handler. A panic fails only this request.
 func (s *Server) call(ctx context.Context, of served, a *Action, in any) (out any, err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -159,7 +161,7 @@ func (s *Server) call(ctx context.Context, of served, a *Action, in any) (out an
 	return unanswered(of.model, a, in)
 }
 
-// NewID makes a name that nothing else has, in the form that callers know.
+// NewID returns a unique ID in the format that AWS uses.
 func NewID() string {
 	var b [16]byte
 	_, _ = rand.Read(b[:]) // never fails

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// groups is a table for tests: it remembers what it was asked.
+// groups is a table of handlers that records its inputs.
 type groups struct {
 	created *CreateReplicationGroupInput
 	list    []ReplicationGroup
@@ -43,7 +43,7 @@ func (g *groups) table() Table {
 	}
 }
 
-// post gives the answer of a server with this table to a caller of this machine.
+// post returns the response of a server with this table to a local client.
 func post(t *testing.T, table Table, options Options, form string, change func(*http.Request)) (status int, body string) {
 	t.Helper()
 	r := httptest.NewRequest(http.MethodPost, "http://127.0.0.1:4566/", strings.NewReader(form))
@@ -93,7 +93,8 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-// TestNamesThatMultiply: every element of a list gets the name of the list, which must not take far more memory than was sent.
+// TestNamesThatMultiply: every element of a list gets the name of the list, which must not take far more memory than
+// was sent.
 func TestNamesThatMultiply(t *testing.T) {
 	body := `{"` + strings.Repeat("x", 100<<10) + `": [` + strings.Repeat("1,", 1000) + "1]}"
 	status, answer := post(t, Table{}, Options{}, body, func(r *http.Request) { r.Header.Set("X-Amz-Target", "X.DescribeUsers") })

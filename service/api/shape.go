@@ -1,4 +1,4 @@
-// What the tags of inputs and outputs say about their fields.
+// The struct tags of inputs and outputs.
 
 package api
 
@@ -9,7 +9,8 @@ import (
 	"sync"
 )
 
-// Member is a field of an input, an output or a part of them. Its name is the same in Go and on the wire, unless name:"logGroupName" gives another one.
+// Member is a field of an input, an output or a part of them. Its name is the same in Go and on the wire, unless
+// name:"logGroupName" gives another one.
 type Member struct {
 	Name     string
 	Type     reflect.Type
@@ -21,7 +22,7 @@ type Member struct {
 
 var members sync.Map // of reflect.Type: []Member
 
-// MembersOf gives a structure's members in their order.
+// MembersOf returns the members of a structure in order.
 func MembersOf(t reflect.Type) []Member {
 	if known, ok := members.Load(t); ok {
 		return known.([]Member)
@@ -38,7 +39,8 @@ func MembersOf(t reflect.Type) []Member {
 	return list
 }
 
-// absent tells whether an answer leaves a member out. The lists of an output are always there, as callers loop over them without a look.
+// absent reports whether a response omits a member. The lists of an output are always present, because clients iterate
+// over them unchecked.
 func (m *Member) absent(v reflect.Value, top bool) bool {
 	switch v.Kind() {
 	case reflect.String:

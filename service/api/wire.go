@@ -1,5 +1,5 @@
-// The forms in which requests and answers are written. Old clients send forms and get XML, younger ones send JSON, the newest CBOR. Whatever comes is turned
-// into a form, so that there is one decoder.
+// The wire formats: forms with XML responses, JSON, and CBOR. Every request is converted to a form, so that there is
+// one decoder.
 
 package api
 
@@ -18,13 +18,13 @@ import (
 	"github.com/fxamacker/cbor/v2"
 )
 
-// wire is one way of writing.
+// wire is a wire format.
 type wire struct {
-	// read gives what the request says of its API, the name of its action, and the input.
+	// read returns the API that a request selects, the name of its action, and the input.
 	read   func(r *http.Request, body []byte) (of, action string, input url.Values, err error)
 	answer func(m *Model, a *Action, out any, id string) ([]byte, error)
 	refuse func(m *Model, e *Error, id string) []byte
-	kind   string // of the answer, for its header
+	kind   string // the content type of responses
 }
 
 const (
@@ -32,7 +32,7 @@ const (
 	kindCBOR     = "application/cbor"
 )
 
-// wireOf tells by the headers how a request is written.
+// wireOf detects the wire format from the headers.
 func wireOf(r *http.Request) *wire {
 	switch {
 	case r.Header.Get("Smithy-Protocol") == protocolCBOR:
@@ -110,7 +110,8 @@ func formOf(tree map[string]any) (url.Values, error) {
 	return f.form, f.add("", tree, 0)
 }
 
-// flattener counts the bytes of names, since every element of a list repeats the name of the list: a long one would take the square of what was sent.
+// flattener limits the total length of names. Every element repeats the name of its list, which would otherwise allow
+// quadratic growth.
 type flattener struct {
 	form  url.Values
 	names int
@@ -179,7 +180,7 @@ func errorTree(e *Error) map[string]any {
 }
 
 func refuseJSON(_ *Model, e *Error, _ string) []byte {
-	text, _ := json.Marshal(errorTree(e)) // two texts always have a JSON form
+	text, _ := json.Marshal(errorTree(e)) // strings always encode
 	return text
 }
 

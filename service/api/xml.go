@@ -1,4 +1,4 @@
-// Outputs and errors to XML.
+// Encoding outputs and errors as XML.
 
 package api
 
@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// encodeAnswer writes the whole answer to an action.
+// encodeAnswer writes the response to an action.
 func encodeAnswer(m *Model, a *Action, out any, id string) []byte {
 	b := &bytes.Buffer{}
 	b.WriteString("<" + a.Name + `Response xmlns="` + m.Namespace + `">`)
@@ -92,6 +92,6 @@ func encodeValue(b *bytes.Buffer, name string, v reflect.Value) {
 
 func encodeElement(b *bytes.Buffer, name, text string) {
 	b.WriteString("<" + name + ">")
-	_ = xml.EscapeText(b, []byte(text)) // a buffer takes everything
+	_ = xml.EscapeText(b, []byte(text)) // writes to a buffer cannot fail
 	b.WriteString("</" + name + ">")
 }

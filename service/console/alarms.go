@@ -1,4 +1,4 @@
-// The page of alarms, and of those whom they tell.
+// The page of alarms and their subscribers.
 
 package console
 
@@ -16,7 +16,7 @@ import (
 
 type alarmsPage struct {
 	Alarms        []alarmRow
-	Caches        [][2]string // what a form says, and what people read
+	Caches        [][2]string // form values and their labels
 	Measures      [][2]string
 	Topics        [][2]string
 	Subscriptions []sns.Subscription
@@ -26,13 +26,13 @@ type alarmRow struct {
 	Name, State, Of, When, Since, Reason string
 }
 
-// Bad tells whether somebody should look.
+// Bad reports whether the alarm needs attention.
 func (a alarmRow) Bad() bool { return a.State == states["ALARM"] }
 
-// states are those of alarms, as people read them.
+// states are the labels of alarm states.
 var states = map[string]string{"OK": "ok", "ALARM": "alarm", "INSUFFICIENT_DATA": "no data"}
 
-// measures are what most alarms are about: a statistic and a metric.
+// measures are the common pairs of a statistic and a metric.
 var measures = [][2]string{
 	{"Maximum DatabaseMemoryUsagePercentage", "Memory usage (%)"}, {"Maximum EngineCPUUtilization", "CPU utilization (%)"}, {"Sum Evictions", "Evictions per minute"}, {"Minimum CacheHitRate", "Hit rate (%)"},
 	{"Maximum ReplicationLag", "Replication lag (s)"}, {"Maximum CurrConnections", "Connections per node"}, {"Average GetTypeCmdsLatency", "Read latency (µs)"},
@@ -87,7 +87,7 @@ func (v *visit) alarms() error {
 	return nil
 }
 
-// unfold turns the choices of the form for an alarm into members of PutMetricAlarm.
+// unfold converts the alarm form into members of PutMetricAlarm.
 func unfold(form url.Values) {
 	if dimension, id, is := strings.Cut(form.Get("Cache"), "/"); is {
 		form.Set("Dimensions.member.1.Name", dimension)

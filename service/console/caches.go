@@ -1,4 +1,4 @@
-// The pages: what each asks of the API and shows.
+// The pages of caches, and the API requests behind them.
 
 package console
 
@@ -16,15 +16,15 @@ import (
 	"github.com/cachesrv/cachesrv/service/api/cloudwatch"
 )
 
-// summary is a cache in one line, whichever of the two kinds it is.
+// summary is the list entry of a replication group or a cache cluster.
 type summary struct {
 	ID, Kind, Engine, Version, Type, Status string
-	Nodes, Down                             int // how many there are, and how many of them do not serve
+	Nodes, Down                             int // all nodes, and those out of service
 	Endpoints                               []endpoint
 	Memory, HitRate                         string // of the last minute
 }
 
-// dimension is how CloudWatch finds it.
+// dimension returns its CloudWatch dimension.
 func (s summary) dimension() string {
 	if s.Kind == group {
 		return "ReplicationGroupId"
@@ -41,10 +41,10 @@ func at(name string, e *api.Endpoint) []endpoint {
 	return []endpoint{{name, e.Address + ":" + strconv.Itoa(e.Port)}}
 }
 
-// Calm tells whether the cache is as it should be.
+// Calm reports whether the cache is healthy.
 func (s summary) Calm() bool { return s.Status == available && s.Down == 0 }
 
-// State is what people read of it.
+// State returns the displayed status.
 func (s summary) State() string {
 	switch {
 	case s.Down == 0:
@@ -84,7 +84,7 @@ func ofCluster(c *api.CacheCluster) summary {
 	return s
 }
 
-// count adds what a cluster says of its own nodes.
+// count adds the nodes of a cluster.
 func (s *summary) count(c *api.CacheCluster) {
 	for _, n := range c.CacheNodes {
 		if n.CacheNodeStatus == "rebooting" {
@@ -93,7 +93,7 @@ func (s *summary) count(c *api.CacheCluster) {
 	}
 }
 
-// summaries are all caches, by name.
+// summaries returns all caches, sorted by name.
 func (v *visit) summaries() ([]summary, error) {
 	groups, err := ask[api.DescribeReplicationGroupsOutput](v, "", "DescribeReplicationGroups")
 	if err != nil {
@@ -161,13 +161,13 @@ type cachePage struct {
 	summary
 	About   string
 	Shards  []string
-	Heirs   []string // shards in which a replica can take over
+	Heirs   []string // shards with a failover candidate
 	Members []member
-	Kept    string // days that backups are kept
+	Kept    string // the retention of backups in days
 	Mode    string // cluster mode of a group
-	Copies  int    // replicas that each shard has
+	Copies  int    // replicas per shard
 	Facts   [][2]string
-	Moved   string // how many of the slots that are to move have
+	Moved   string // the progress of slot migration
 	Events  []api.Event
 	Charts  []page.Chart
 	Past    string
@@ -177,10 +177,10 @@ type cachePage struct {
 
 type member struct {
 	ID, Role, Status, Zone, At string
-	Heir                       bool // it can become the primary
+	Heir                       bool // it is a failover candidate
 }
 
-// Calm tells whether the node is as it should be.
+// Calm reports whether the node is healthy.
 func (m member) Calm() bool { return m.Status == available }
 
 func (v *visit) cache() error {
@@ -189,7 +189,7 @@ func (v *visit) cache() error {
 	if err != nil {
 		return err
 	}
-	if q.Get("past") != "none" { // the part of the page that is renewed each few seconds has no pictures
+	if q.Get("past") != "none" { // the part of the page that refreshes every few seconds has no charts
 		at := max(0, slices.IndexFunc(pasts, func(p past) bool { return p.Name == q.Get("past") }))
 		data.Past, data.Pasts = pasts[at].Name, pasts
 		if data.Charts, err = v.charts(data.dimension(), data.ID, data.Engine == "memcached", pasts[at]); err != nil {
@@ -267,7 +267,7 @@ func (v *visit) describe(kind, id string) (cachePage, error) {
 	return data, nil
 }
 
-// factsOf is what an operator wants to know of a cache besides.
+// factsOf returns the details that the page lists for a cache.
 func factsOf(c *api.CacheCluster) [][2]string {
 	encryption := "none"
 	switch transit, rest := c.TransitEncryptionEnabled != nil && *c.TransitEncryptionEnabled, c.AtRestEncryptionEnabled != nil && *c.AtRestEncryptionEnabled; {
@@ -303,7 +303,7 @@ func days(n *int) string {
 	return strconv.Itoa(*n)
 }
 
-// orMissing is for a cache that is not there, which the API itself says of most.
+// orMissing supplies the error for a missing cache where the API returns none.
 func orMissing(err error) error {
 	if err == nil {
 		err = errNoPage
@@ -335,7 +335,7 @@ type backup struct {
 	at                          time.Time
 }
 
-// Calm tells whether there is something to restore, or will be.
+// Calm reports whether the backup is or will become restorable.
 func (b backup) Calm() bool { return b.State != "failed" }
 
 func backupOf(s *api.Snapshot) backup {
@@ -360,7 +360,7 @@ func (v *visit) events() error {
 	return nil
 }
 
-// once leaves out what was told of a cache and of its node in the same words.
+// once removes events that were recorded for both a cache and its node.
 func once(list []api.Event) []api.Event {
 	return slices.CompactFunc(slices.Clone(list), func(a, b api.Event) bool { return a.Message == b.Message && a.Date.Sub(b.Date).Abs() < time.Second })
 }

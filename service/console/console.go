@@ -1,5 +1,5 @@
-// Package console is the pages on which a person sees and uses all caches of a service. They ask for everything by the actions of the API, so what is checked and
-// refused there is so here; a form has the names of an action's members.
+// Package console is the service's web console. It uses only API actions, so the same validation applies. The fields of
+// a form are named after the members of an action.
 package console
 
 import (
@@ -20,7 +20,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/metrics"
 )
 
-// Base is the path below which the pages lie.
+// Base is the path prefix of the console.
 const Base = "/console"
 
 //go:embed pages
@@ -37,8 +37,8 @@ type Console struct {
 	handler  http.Handler
 }
 
-// New makes the pages. latest gives a glance at each cache, by its name in CloudWatch. keys are secrets by access key, as callers of the API have them; without any, only
-// this machine sees the pages.
+// New returns the console. latest returns the recent metrics of each cache by its CloudWatch name. keys are the API's
+// secrets by access key; without any, only local clients are admitted.
 func New(of *api.Server, latest func() map[string]metrics.Glance, keys map[string]string, log hclog.Logger) *Console {
 	c := &Console{api: of, latest: latest, keys: keys, logins: &page.Sessions[string]{Cookie: "console-service", Path: Base, Now: time.Now}}
 	c.frame = page.NewFrame(Base, pages, template.FuncMap{"ago": ago}, log.Named("console"))
@@ -53,7 +53,7 @@ func New(of *api.Server, latest func() map[string]metrics.Glance, keys map[strin
 		routes.HandleFunc("POST "+Base+path, c.visited(func(v *visit) error {
 			made, err := v.act()
 			if err != nil {
-				v.problem = told(err)
+				v.problem = errorMessage(err)
 			}
 			if made {
 				return v.caches()
@@ -84,7 +84,7 @@ type visit struct {
 
 var errNoPage = errors.New("Page not found.") //nolint:staticcheck // it is shown as it is
 
-// visited runs a page's function for everybody who may call the API.
+// visited wraps a page's handler with the API's authentication.
 func (c *Console) visited(show func(*visit) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		by, in := c.logins.Find(r)
@@ -94,7 +94,7 @@ func (c *Console) visited(show func(*visit) error) http.HandlerFunc {
 		}
 		v := &visit{Console: c, w: w, r: r, by: by}
 		if err := show(v); err != nil {
-			v.problem = told(err)
+			v.problem = errorMessage(err)
 			v.show("problem", page.View{Title: "Request failed", Status: http.StatusNotFound})
 		}
 	}
@@ -135,8 +135,8 @@ func (v *visit) show(name string, view page.View) {
 	v.frame.Show(v.w, name, view)
 }
 
-// told is an error's text without its code.
-func told(err error) string {
+// errorMessage returns an error's message without its code.
+func errorMessage(err error) string {
 	var e *api.Error
 	if errors.As(err, &e) {
 		return e.Message
@@ -144,21 +144,21 @@ func told(err error) string {
 	return err.Error()
 }
 
-// lookTime bounds what a page waits for a cache that is being made: it is renewed soon anyway.
-const lookTime = 50 * time.Millisecond
+// describeTimeout limits how long a page waits for a cache that is being created. The page refreshes soon anyway.
+const describeTimeout = 50 * time.Millisecond
 
-// ask has an API describe something, ElastiCache's if the version is "".
+// ask performs a read-only action. An empty version selects ElastiCache.
 func ask[Out any](v *visit, version, action string, members ...string) (*Out, error) {
 	form := url.Values{}
 	for i := 0; i+1 < len(members); i += 2 {
 		form.Set(members[i], members[i+1])
 	}
-	ctx, cancel := context.WithTimeout(v.r.Context(), lookTime)
+	ctx, cancel := context.WithTimeout(v.r.Context(), describeTimeout)
 	defer cancel()
 	return outputOf[Out](v.api.Do(ctx, version, action, form))
 }
 
-// call is ask with an input that is made already.
+// call is like ask, with a decoded input.
 func call[Out any](v *visit, version, action string, in any) (*Out, error) {
 	return outputOf[Out](v.api.Call(v.r.Context(), version, action, in))
 }
@@ -170,8 +170,8 @@ func outputOf[Out any](out any, err error) (*Out, error) {
 	return out.(*Out), nil
 }
 
-// act does what a form asks for. Fields that were left empty are not given. A form may have several actions, of which each gets the fields that it knows.
-// made: there is one cache more or less, so the list of all is what to show.
+// act performs the actions of a form, and passes each the non-empty fields that it accepts. made is true if a cache was
+// created or deleted, so that the list of caches is to be shown.
 func (v *visit) act() (made bool, err error) {
 	if err := v.r.ParseForm(); err != nil {
 		return false, err
@@ -187,14 +187,15 @@ func (v *visit) act() (made bool, err error) {
 	form.Del("Action")
 	form.Del("Version")
 	if len(actions) == 0 {
-		actions = []string{""} // the API says what is wrong
+		actions = []string{""} // the API validates it
 	}
 	for _, action := range actions {
 		action, members := resize(action, form), form
 		if len(actions) > 1 {
 			members = v.api.Members(version, action, form)
 		}
-		if _, err := v.api.Do(context.WithoutCancel(v.r.Context()), version, action, members); err != nil { // a change goes on when the browser leaves
+		// A change continues if the browser disconnects.
+		if _, err := v.api.Do(context.WithoutCancel(v.r.Context()), version, action, members); err != nil {
 			return false, err
 		}
 		if v.done = did[action]; v.done == "" {
@@ -204,7 +205,7 @@ func (v *visit) act() (made bool, err error) {
 	return strings.HasPrefix(v.done, "The cache is being"), nil
 }
 
-// did says what has happened, or begun.
+// did describes the completed or started action.
 var did = map[string]string{
 	"CreateReplicationGroup": "The cache is being created.", "CreateCacheCluster": "The cache is being created.",
 	"DeleteReplicationGroup": "The cache is being deleted.", "DeleteCacheCluster": "The cache is being deleted.",

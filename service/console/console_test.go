@@ -21,7 +21,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/metrics"
 )
 
-// many is a service with 200 caches, which notes what it is asked to make.
+// many is a service with 200 caches that records creation requests.
 func many(t testing.TB, made *api.CreateReplicationGroupInput) *api.Server {
 	return api.NewServer(api.Table{
 		"DescribeReplicationGroups": api.Handle(func(_ context.Context, in *api.DescribeReplicationGroupsInput) (*api.DescribeReplicationGroupsOutput, error) {
@@ -86,7 +86,7 @@ func many(t testing.TB, made *api.CreateReplicationGroupInput) *api.Server {
 // store has two minutes of 200 groups with two nodes each.
 var store *metrics.Store
 
-// measured gives the alarms and metrics of the caches, which are made once.
+// measured returns the alarms and metrics of the caches, which are created once.
 func measured(t testing.TB) tables {
 	t.Helper()
 	dir := t.TempDir()
@@ -94,7 +94,8 @@ func measured(t testing.TB) tables {
 	if store, err = metrics.Open(dir + "/metrics"); err != nil {
 		t.Fatal(err)
 	}
-	r, begin := metrics.NewRecorder(store), time.Now().Truncate(time.Minute).Add(-2*time.Minute) // the last minute is not shown in its first seconds
+	// The last minute is not shown in its first seconds.
+	r, begin := metrics.NewRecorder(store), time.Now().Truncate(time.Minute).Add(-2*time.Minute)
 	for minute := range 3 {
 		var list []metrics.Reading
 		for i := range 400 {
@@ -125,7 +126,7 @@ func (all tables) Actions() api.Table {
 
 func glances() map[string]metrics.Glance { return store.Latest(time.Now()) }
 
-// visitor gives the answer to a browser on this machine; form nil: to a GET.
+// visitor returns the response to a local browser. A nil form sends a GET.
 func visitor(c *Console, path string, form url.Values, cookies ...*http.Cookie) *httptest.ResponseRecorder {
 	method, body := http.MethodGet, io.Reader(nil)
 	if form != nil {
@@ -167,7 +168,8 @@ func TestPages(t *testing.T) {
 		{"/events", nil, 200, "&lt;b&gt;it is made&lt;/b&gt;"},
 		{"/hosts", nil, 200, "1234 of 4000 MB free"},
 		{"/create", url.Values{"Action": {"CreateReplicationGroup"}, "ReplicationGroupId": {"taken"}, "ReplicationGroupDescription": {"d"}}, 400, "The name &lt;taken&gt; is taken."},
-		{"/create", url.Values{"Action": {"CreateReplicationGroup"}, "ReplicationGroupId": {"taken"}, "ReplicationGroupDescription": {"d"}, "TransitEncryptionEnabled": {"true"}}, 400, `value="true" selected>yes`}, // what was chosen stays
+		// What was chosen stays.
+		{"/create", url.Values{"Action": {"CreateReplicationGroup"}, "ReplicationGroupId": {"taken"}, "ReplicationGroupDescription": {"d"}, "TransitEncryptionEnabled": {"true"}}, 400, `value="true" selected>yes`},
 		{"/create", url.Values{"Action": {"CreateReplicationGroup"}, "ReplicationGroupId": {"x"}}, 400, "ReplicationGroupDescription must be provided"},
 		{"/create", url.Values{"Action": {"Nonsense"}}, 400, "does not support the action"},
 		{"/create", url.Values{"Action": {"CreateReplicationGroup"}, "ReplicationGroupId": {" new "}, "ReplicationGroupDescription": {"d"}, "NumCacheClusters": {"3"}, "SnapshotName": {""}}, 200, "The cache is being created."},

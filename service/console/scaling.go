@@ -9,10 +9,10 @@ import (
 	"github.com/cachesrv/cachesrv/service/api/autoscaling"
 )
 
-// scalingPart is how a cache scales by itself, and what the form for it needs.
+// scalingPart has a cache's auto scaling settings and the data for their form.
 type scalingPart struct {
 	Resource, Dimension, Unit, Metric string
-	Min, Max, Target                  string // as they are, "" without a target
+	Min, Max, Target                  string // the current values; "" without a target
 	Rules                             []string
 	Done                              []autoscaling.ScalingActivity
 }

@@ -1,4 +1,4 @@
-// Other numbers of shards and replicas, for groups in cluster mode: the forms say what is wished for, and the API wants to know more.
+// Translating the forms for shard and replica counts into API requests.
 
 package console
 
@@ -9,14 +9,15 @@ import (
 	"strings"
 )
 
-// resize gives the action that a form about replicas leads to, and names the shards that stay where there are to be fewer. Other forms stay as they are.
+// resize returns the action for a form that changes replicas, and adds the shards to retain for a scale-in. Other forms
+// are unchanged.
 func resize(action string, form url.Values) string {
 	wished, now := form.Get("NewReplicaCount"), form.Get("Replicas")
 	shards := strings.Fields(form.Get("Shards"))
 	form.Del("Replicas")
 	form.Del("Shards")
 	if action == "ChangeReplicaCount" {
-		to, _ := strconv.Atoi(wished) // the API says what is wrong with it
+		to, _ := strconv.Atoi(wished) // the API validates it
 		if from, _ := strconv.Atoi(now); to < from {
 			return "DecreaseReplicaCount"
 		}

@@ -1,4 +1,4 @@
-// Package journal keeps what has happened: entries of one kind, in memory and in a file of lines.
+// Package journal is an append-only log of timestamped entries, kept in memory and in a file with one entry per line.
 package journal
 
 import (
@@ -14,21 +14,21 @@ import (
 	"github.com/cachesrv/cachesrv/config/replacing"
 )
 
-// Entry says when it happened.
+// Entry has a timestamp.
 type Entry interface{ When() time.Time }
 
-// Journal has the entries of the last while in memory too. A nil one remembers nothing.
+// Journal keeps its unexpired entries in memory too. A nil Journal stores nothing.
 type Journal[E Entry] struct {
 	path string
 	kept time.Duration
 
-	mu   sync.Mutex // guards what follows
+	mu   sync.Mutex // guards the fields below
 	list []E
-	old  int // entries that only the file still has
+	old  int // expired entries that are still in the file
 	file *os.File
 }
 
-// Open reads a journal, or begins one. A last line that is only half written is left out.
+// Open loads or creates a journal. It skips a partial last line.
 func Open[E Entry](path string, kept time.Duration) (*Journal[E], error) {
 	j := &Journal[E]{path: path, kept: kept}
 	if err := j.clear(time.Now()); err != nil {
@@ -37,7 +37,7 @@ func Open[E Entry](path string, kept time.Duration) (*Journal[E], error) {
 	return j, nil
 }
 
-// clear reads the file, and removes what is too old by now. After an error the journal is as it was.
+// clear reads the file and removes expired entries. After an error the journal is unchanged.
 func (j *Journal[E]) clear(now time.Time) error {
 	text, err := os.ReadFile(j.path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -68,7 +68,7 @@ func (j *Journal[E]) clear(now time.Time) error {
 	return nil
 }
 
-// Add records an entry, which is the latest. The file is cleared of old ones when they have become more than the others.
+// Add appends an entry. The file is compacted when most of its entries have expired.
 func (j *Journal[E]) Add(e E) error {
 	if j == nil {
 		return nil
@@ -87,11 +87,11 @@ func (j *Journal[E]) Add(e E) error {
 	if _, err = j.file.Write(append(line, '\n')); err != nil || j.old <= len(j.list) {
 		return err
 	}
-	j.old = 0 // if it fails, it is tried again after as many
+	j.old = 0 // a failure is retried after as many entries again
 	return j.clear(e.When())
 }
 
-// Those gives the entries that f wants, oldest first.
+// Those returns the entries that match f, oldest first.
 func (j *Journal[E]) Those(f func(e *E) bool) (list []E) {
 	if j == nil {
 		return nil
@@ -106,7 +106,7 @@ func (j *Journal[E]) Those(f func(e *E) bool) (list []E) {
 	return slices.Clip(list)
 }
 
-// Close ends the writing.
+// Close closes the file.
 func (j *Journal[E]) Close() error {
 	if j == nil {
 		return nil

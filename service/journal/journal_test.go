@@ -51,7 +51,7 @@ func TestJournal(t *testing.T) {
 	}
 }
 
-// TestYears: a journal that is never opened again does not grow for ever, and loses nothing that is young.
+// TestYears: a journal that is never reopened stays bounded, and loses no unexpired entry.
 func TestYears(t *testing.T) {
 	path, now := filepath.Join(t.TempDir(), "journal"), time.Now()
 	j, err := Open[happened](path, 10*time.Hour)

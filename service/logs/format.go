@@ -14,7 +14,7 @@ type Source struct {
 	Primary       bool
 }
 
-// Slow is an entry of the slow log. Command has been stripped of what it was about.
+// Slow is an entry of the slow log. Command is redacted.
 type Slow struct {
 	ID, At, Duration      int64 // Duration in µs
 	Command, Client, Name string
@@ -55,7 +55,8 @@ const (
 	theirTime = "02 Jan 2006 15:04:05.000 MST"
 )
 
-// Line translates a line of a server's log, without its newline. What is not one, as the rest of a longer message, comes as a warning of now.
+// Line translates a line of a server's log, without its newline. An unparsable line, such as the continuation of a
+// message, becomes a warning with the time now.
 func Line(text string, s Source, asJSON bool, now time.Time) []byte {
 	at, l, message := now, levels[3], text
 	if stamp, rest, ok := strings.Cut(text, " "); ok {
@@ -88,6 +89,6 @@ func Line(text string, s Source, asJSON bool, now time.Time) []byte {
 }
 
 func object(of any) []byte {
-	text, _ := json.Marshal(of) // texts and numbers always have a JSON form
+	text, _ := json.Marshal(of) // strings and numbers always encode
 	return append(text, '\n')
 }

@@ -1,10 +1,10 @@
-// What of CloudWatch Logs' API there is: its names begin with a small letter.
+// The supported part of the CloudWatch Logs API, whose member names start in lower case.
 
 package logs
 
 import "github.com/cachesrv/cachesrv/service/api"
 
-// Model is that part of the API. Lines come by log delivery alone.
+// Model has only read actions. Events are written by log delivery.
 var Model = &api.Model{
 	Name: "CloudWatch Logs", Version: "2014-03-28", Target: "Logs_20140328",
 	Actions: []*api.Action{

@@ -25,11 +25,11 @@ import (
 // Reader reads files below Dir: a directory for each group, and in it a file for each stream.
 type Reader struct {
 	Dir    string
-	Groups func() []string // all that there are
+	Groups func() []string // returns all log groups
 	ARN    func(group string) string
 }
 
-// Actions are all that Model has.
+// Actions returns the handlers for Model.
 func (r *Reader) Actions() api.Table {
 	return api.Table{
 		"DescribeLogGroups":  api.Handle(r.describeGroups),
@@ -40,8 +40,8 @@ func (r *Reader) Actions() api.Table {
 }
 
 const (
-	mostEvents = 10_000 // in one answer
-	longest    = 256 << 10
+	maxEvents = 10_000 // per response
+	longest   = 256 << 10
 )
 
 func (r *Reader) describeGroups(_ context.Context, in *DescribeLogGroupsInput) (*DescribeLogGroupsOutput, error) {
@@ -54,10 +54,10 @@ func (r *Reader) describeGroups(_ context.Context, in *DescribeLogGroupsInput) (
 	return out, nil
 }
 
-// streams gives the files of a group by their names.
+// streams returns the files of a group by stream name.
 func (r *Reader) streams(name, identifier string) ([]string, string, error) {
 	name = cmp.Or(name, identifier[strings.LastIndexByte(identifier, ':')+1:])
-	dir := filepath.Join(r.Dir, filepath.Join("/", name)) // nothing leads out of Dir
+	dir := filepath.Join(r.Dir, filepath.Join("/", name)) // must not escape Dir
 	var list []string
 	err := filepath.WalkDir(filepath.Join(dir, "elasticache"), func(path string, d fs.DirEntry, err error) error {
 		if err == nil && d.Type().IsRegular() {
@@ -103,7 +103,8 @@ func (r *Reader) describeStreams(_ context.Context, in *DescribeLogStreamsInput)
 	return out, nil
 }
 
-// filter is what `aws logs tail` asks for. The token is the moment of the last event that was given, and how many of that moment were.
+// filter implements FilterLogEvents, which `aws logs tail` uses. A token has the time of the last returned event, and
+// how many with that time were returned.
 func (r *Reader) filter(_ context.Context, in *FilterLogEventsInput) (*FilterLogEventsOutput, error) {
 	list, dir, err := r.streams(in.Group, in.GroupID)
 	if err != nil {
@@ -139,7 +140,7 @@ func (r *Reader) filter(_ context.Context, in *FilterLogEventsInput) (*FilterLog
 			return nil, err
 		}
 		slices.SortStableFunc(found, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
-		found = found[:min(end+1, len(found))] // one more tells that there is another page
+		found = found[:min(end+1, len(found))] // one extra event shows that there is another page
 	}
 	out := &FilterLogEventsOutput{Events: found[min(given, len(found)):min(end, len(found))]}
 	if len(found) > end {
@@ -150,7 +151,7 @@ func (r *Reader) filter(_ context.Context, in *FilterLogEventsInput) (*FilterLog
 	return out, nil
 }
 
-// get reads one stream: from its end, unless the caller says otherwise. Tokens are positions in it, and a direction.
+// get reads one stream, from its end by default. A token has a position and a direction.
 func (r *Reader) get(_ context.Context, in *GetLogEventsInput) (*GetLogEventsOutput, error) {
 	list, dir, err := r.streams(in.Group, in.GroupID)
 	if err != nil {
@@ -190,7 +191,7 @@ func (r *Reader) get(_ context.Context, in *GetLogEventsInput) (*GetLogEventsOut
 		if seen++; seen > first {
 			page = append(page, *e)
 		}
-		if len(page) == 2*limit { // only the last ones are wanted: a log may be larger than the memory
+		if len(page) == 2*limit { // keep only the last ones: a log may be larger than memory
 			page = page[:copy(page, page[limit:])]
 		}
 		return true
@@ -203,9 +204,9 @@ func (r *Reader) get(_ context.Context, in *GetLogEventsInput) (*GetLogEventsOut
 
 func limitOf(asked *int) int {
 	if asked == nil || *asked < 1 {
-		return mostEvents
+		return maxEvents
 	}
-	return min(*asked, mostEvents)
+	return min(*asked, maxEvents)
 }
 
 var errToken = invalid.New("The specified nextToken is invalid.")
@@ -252,7 +253,7 @@ func pattern(text string) (func(message string) bool, error) {
 	}, nil
 }
 
-// eachEvent reads a file until f says that it has enough. A line that is being written is left for later.
+// eachEvent reads a file until f stops it. It skips a partial last line.
 func eachEvent(dir, name string, f func(e *Event) bool) error {
 	file, err := os.Open(filepath.Join(dir, filepath.FromSlash(name)))
 	if err != nil {
@@ -277,7 +278,7 @@ func eachEvent(dir, name string, f func(e *Event) bool) error {
 	}
 }
 
-// momentOf is when a line was written, in Unix ms; 0: it does not say.
+// momentOf returns the time of a line in Unix ms, or 0.
 func momentOf(line string) int64 {
 	if strings.HasPrefix(line, "{") {
 		var told struct {

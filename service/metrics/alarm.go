@@ -25,7 +25,7 @@ const (
 	stateUnknown = "INSUFFICIENT_DATA"
 )
 
-// What a period without a value counts as.
+// The values of TreatMissingData.
 const (
 	missingSkipped  = "missing"
 	missingIgnored  = "ignore"
@@ -33,7 +33,7 @@ const (
 	missingIsFine   = "notBreaching"
 )
 
-// alarm is never changed once it is in the list.
+// alarm is immutable once it is in the list.
 type alarm struct {
 	cloudwatch.MetricAlarm
 	Labels []cloudwatch.Tag `json:",omitempty"`
@@ -44,28 +44,28 @@ func (one *alarm) datapointsToAlarm() int {
 	return *cmp.Or(one.DatapointsToAlarm, one.EvaluationPeriods)
 }
 
-// Topics take what alarms have to say.
+// Topics receives the notifications of alarms.
 type Topics interface {
 	HasTopic(arn string) bool
-	Publish(topic, subject, message string) error // does not wait until it has arrived
+	Publish(topic, subject, message string) error // does not wait for delivery
 }
 
-// Alarms are all of a service, in one file that is replaced at each change.
+// Alarms holds all alarms, in one file that is replaced at each change.
 type Alarms struct {
 	Topics Topics // nil: alarms have no actions
 
 	answers *Answers
 	path    string
 	tell    func(kind, id, text string) // records an event of a replication group or a cache cluster
-	history *journal.Journal[happened]
+	history *journal.Journal[historyEntry]
 
-	mu   sync.Mutex // guards what follows
+	mu   sync.Mutex // guards the fields below
 	list []*alarm   // by name
 }
 
-// OpenAlarms reads the alarms that there are. A file that is no list of alarms is moved aside: its error comes with alarms that can be used, and are none.
+// OpenAlarms loads the alarms. A damaged file is moved aside, and the error is returned along with a usable, empty set.
 func OpenAlarms(path string, answers *Answers, tell func(kind, id, text string)) (*Alarms, error) {
-	history, failed := journal.Open[happened](path+"-history", historyKept)
+	history, failed := journal.Open[historyEntry](path+"-history", historyKept)
 	a := &Alarms{answers: answers, path: path, tell: tell, history: history}
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -82,7 +82,7 @@ func OpenAlarms(path string, answers *Answers, tell func(kind, id, text string))
 	return a, failed
 }
 
-// Close ends the history's file.
+// Close closes the history's file.
 func (a *Alarms) Close() error { return a.history.Close() }
 
 // replace records a new list. a.mu is held. After an error nothing has changed.
@@ -102,7 +102,7 @@ func findAlarm(list []*alarm, name string) (int, bool) {
 	return slices.BinarySearchFunc(list, name, func(one *alarm, name string) int { return strings.Compare(one.AlarmName, name) })
 }
 
-// Evaluate compares all alarms with what was measured until now.
+// Evaluate evaluates all alarms against the metrics up to now.
 func (a *Alarms) Evaluate(now time.Time) error {
 	a.mu.Lock()
 	list := a.list
@@ -128,14 +128,14 @@ func (a *Alarms) Evaluate(now time.Time) error {
 	defer a.mu.Unlock()
 	list = slices.Clone(a.list)
 	for _, c := range changes {
-		if at, is := findAlarm(list, c.of.AlarmName); is && list[at] == c.of { // nobody has changed it meanwhile
+		if at, is := findAlarm(list, c.of.AlarmName); is && list[at] == c.of { // it has not been modified meanwhile
 			list[at] = c.of.turned(c.state, c.reason, now)
 		}
 	}
 	return a.switchTo(list)
 }
 
-// turned gives the alarm in another state.
+// turned returns a copy of the alarm in another state.
 func (one *alarm) turned(state, reason string, now time.Time) *alarm {
 	next := *one
 	next.StateReason, next.StateReasonData, next.StateUpdatedTimestamp = reason, "", now
@@ -145,7 +145,7 @@ func (one *alarm) turned(state, reason string, now time.Time) *alarm {
 	return &next
 }
 
-// switchTo records a list of the same alarms, some in other states, and tells of these. a.mu is held.
+// switchTo stores the alarms with their new states, and reports the transitions. a.mu is held.
 func (a *Alarms) switchTo(list []*alarm) error {
 	old := a.list
 	if err := a.replace(list); err != nil {
@@ -182,7 +182,7 @@ func sourceOf(one *alarm) (kind, id string) {
 	return "", ""
 }
 
-// queriesOf gives what the alarm looks at as queries of GetMetricData. One of them gives its result.
+// queriesOf returns the alarm's metric as GetMetricData queries, one of which returns the result.
 func queriesOf(one *alarm) []cloudwatch.MetricDataQuery {
 	if one.Metrics != nil {
 		return one.Metrics
@@ -196,7 +196,7 @@ func queriesOf(one *alarm) []cloudwatch.MetricDataQuery {
 	}}}
 }
 
-// periodOfQueries is the one that all of them have.
+// periodOfQueries returns the period that all queries share.
 func periodOfQueries(list []cloudwatch.MetricDataQuery) (time.Duration, error) {
 	seconds := 0
 	for _, q := range list {
@@ -221,7 +221,7 @@ var comparisons = map[string]struct {
 	"LessThanOrEqualToThreshold":    {"at or below", func(v, threshold float64) bool { return v <= threshold }},
 }
 
-// judge says in which state an alarm should be, and why.
+// judge returns the state that an alarm should have, and the reason.
 func (a *Alarms) judge(one *alarm, now time.Time) (state, reason string, err error) {
 	queries := queriesOf(one)
 	period, err := periodOfQueries(queries)
@@ -257,12 +257,12 @@ func (a *Alarms) judge(one *alarm, now time.Time) (state, reason string, err err
 	case len(points) == 0 && one.TreatMissingData == missingSkipped:
 		return stateUnknown, fmt.Sprintf("None of %d periods has a value.", periods), nil
 	case len(points) == 0 && one.TreatMissingData == missingIgnored, breaching > 0 && breaching == len(points) && one.TreatMissingData != missingIsFine:
-		return one.StateValue, one.StateReason, nil // too little is known to change anything
+		return one.StateValue, one.StateReason, nil // too few datapoints for a transition
 	}
 	return stateOK, fmt.Sprintf("%d of %d periods were %s %v; the alarm requires %d.", breaching, periods, comparison.words, *one.Threshold, enough), nil
 }
 
-// resultOf is the query whose result is compared, "" if that is not one.
+// resultOf returns the ID of the query whose result is compared, or "" unless there is exactly one.
 func resultOf(list []cloudwatch.MetricDataQuery) (id string) {
 	for _, q := range list {
 		if q.ReturnData == nil || *q.ReturnData {

@@ -1,4 +1,4 @@
-// What CloudWatch's API is answered with about alarms.
+// The CloudWatch actions for alarms.
 
 package metrics
 
@@ -13,7 +13,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/api/cloudwatch"
 )
 
-// Actions are all that can be asked about alarms.
+// Actions returns the handlers for alarms.
 func (a *Alarms) Actions() api.Table {
 	return api.Table{
 		"PutMetricAlarm":          api.Handle(a.putMetricAlarm),
@@ -31,9 +31,9 @@ func (a *Alarms) Actions() api.Table {
 }
 
 const (
-	alarmsMost   = 5000
-	alarmsPage   = 100
-	alarmsByRule = 50 // on a page, if the caller does not say
+	alarmsMost        = 5000
+	alarmsPage        = 100
+	defaultAlarmsPage = 50 // the default page size
 )
 
 func (a *Alarms) putMetricAlarm(_ context.Context, in *cloudwatch.PutMetricAlarmInput) (*cloudwatch.PutMetricAlarmOutput, error) {
@@ -67,7 +67,7 @@ func (a *Alarms) putMetricAlarm(_ context.Context, in *cloudwatch.PutMetricAlarm
 		}
 		return nil, a.note(one.AlarmName, itemConfiguration, fmt.Sprintf("Alarm %q created", one.AlarmName), one.MetricAlarm)
 	}
-	old := list[at] // the state stays until the next evaluation, the tags for good
+	old := list[at] // the state is kept until the next evaluation, and the tags permanently
 	one.StateValue, one.StateReason, one.StateUpdatedTimestamp, one.StateTransitionedTimestamp, one.Labels = old.StateValue, old.StateReason, old.StateUpdatedTimestamp, old.StateTransitionedTimestamp, old.Labels
 	list[at] = one
 	if err := a.replace(list); err != nil {
@@ -133,10 +133,10 @@ func (a *Alarms) describeAlarms(_ context.Context, in *cloudwatch.DescribeAlarms
 	return out, err
 }
 
-// recordsOf is how many entries a page has.
+// recordsOf returns the page size.
 func recordsOf(asked *int) (int, error) {
 	if asked == nil {
-		return alarmsByRule, nil
+		return defaultAlarmsPage, nil
 	}
 	if *asked < 1 || *asked > alarmsPage {
 		return 0, cloudwatch.InvalidParameterValueException.New("The parameter MaxRecords must be from 1 to %d, not %d.", alarmsPage, *asked)
@@ -177,7 +177,7 @@ func noAlarm(name string) error {
 	return cloudwatch.ResourceNotFound.New("Alarm %q not found.", name)
 }
 
-// setAlarmState is for trying what an alarm leads to: the next evaluation sets it right.
+// setAlarmState overrides the state until the next evaluation, to test an alarm's actions.
 func (a *Alarms) setAlarmState(_ context.Context, in *cloudwatch.SetAlarmStateInput) (*cloudwatch.SetAlarmStateOutput, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -199,7 +199,7 @@ func (a *Alarms) disableAlarmActions(_ context.Context, in *cloudwatch.DisableAl
 	return nil, a.change(func(one *alarm) bool { return slices.Contains(in.AlarmNames, one.AlarmName) }, func(one *alarm) { one.ActionsEnabled = new(false) })
 }
 
-// change records what f makes of copies of the alarms that are meant.
+// change applies f to copies of the selected alarms and stores them.
 func (a *Alarms) change(meant func(*alarm) bool, f func(one *alarm)) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -28,7 +28,7 @@ func alarmOn(name string, m cloudwatch.Metric, periods int, operator string, thr
 	}
 }
 
-// states gives name=state of all alarms.
+// states returns name=state for all alarms.
 func states(t *testing.T, a *Alarms) string {
 	t.Helper()
 	out, err := a.describeAlarms(t.Context(), &cloudwatch.DescribeAlarmsInput{})
@@ -72,7 +72,8 @@ func TestAlarms(t *testing.T) {
 		{10, "high=OK low=ALARM rate=ALARM silent=ALARM some=OK unknown=INSUFFICIENT_DATA"},
 		{23, "high=OK low=OK rate=ALARM silent=ALARM some=ALARM unknown=INSUFFICIENT_DATA"},
 		{24, "high=ALARM low=OK rate=ALARM silent=ALARM some=ALARM unknown=INSUFFICIENT_DATA"},
-		{60, "high=ALARM low=OK rate=OK silent=ALARM some=ALARM unknown=INSUFFICIENT_DATA"}, // the minute that was measured last
+		// The minute that was measured last.
+		{60, "high=ALARM low=OK rate=OK silent=ALARM some=ALARM unknown=INSUFFICIENT_DATA"},
 	} {
 		a.answers.Now = func() time.Time { return midnight.Add(time.Duration(c.minute) * time.Minute) }
 		if err := a.Evaluate(a.answers.Now()); err != nil {

@@ -1,4 +1,4 @@
-// What CloudWatch's API is answered with: ListMetrics, GetMetricStatistics, GetMetricData.
+// The CloudWatch actions ListMetrics, GetMetricStatistics and GetMetricData.
 
 package metrics
 
@@ -12,14 +12,14 @@ import (
 	"github.com/cachesrv/cachesrv/service/api/cloudwatch"
 )
 
-// Answers has the functions of the API.
+// Answers has the handlers for metrics.
 type Answers struct {
 	Store  *Store
 	Now    func() time.Time
 	Region string // in the names of alarms
 }
 
-// Actions are all that can be asked. Others are answered by package api.
+// Actions returns the supported actions. Package api answers the others.
 func (a *Answers) Actions() api.Table {
 	return api.Table{
 		"ListMetrics":         api.Handle(a.listMetrics),
@@ -30,7 +30,7 @@ func (a *Answers) Actions() api.Table {
 
 const (
 	metricsPage    = 500    // of ListMetrics
-	datapointsMost = 1440   // of GetMetricStatistics
+	maxDatapoints  = 1440   // of GetMetricStatistics
 	datapointsPage = 100800 // of GetMetricData
 	queriesMost    = 500
 )
@@ -91,9 +91,9 @@ func (a *Answers) getMetricStatistics(_ context.Context, in *cloudwatch.GetMetri
 	if err := checkUnit(in.MetricName, in.Unit); err != nil {
 		return nil, err
 	}
-	if n := int64(in.EndTime.Sub(in.StartTime) / period); n > datapointsMost {
+	if n := int64(in.EndTime.Sub(in.StartTime) / period); n > maxDatapoints {
 		return nil, cloudwatch.InvalidParameterCombinationException.New(
-			"You have requested up to %d datapoints, which exceeds the limit of %d. You may reduce the datapoints requested by increasing Period, or decreasing the time range.", n, datapointsMost)
+			"You have requested up to %d datapoints, which exceeds the limit of %d. You may reduce the datapoints requested by increasing Period, or decreasing the time range.", n, maxDatapoints)
 	}
 	found, err := a.Store.buckets(question{in.Namespace, in.Dimensions, []string{in.MetricName}, in.StartTime, in.EndTime, period}, a.Now())
 	if err != nil {

@@ -89,7 +89,7 @@ func TestGetMetricData(t *testing.T) {
 		"hits":                                "[435 1335]",
 		"100 * hits/(hits + misses)":          "[22.48062015503876 47.08994708994709]",
 		"-hits - -1*2.5":                      "[-432.5 -1332.5]",
-		"10/(hits-435)":                       "[0.011111111111111112]", // nothing is divided by zero
+		"10/(hits-435)":                       "[0.011111111111111112]", // no division by zero
 		"SUM(METRICS())":                      "[1935 2835]",
 		"MAX([hits, misses])":                 "[1500 1500]",
 		"hits / SUM(hits)":                    "[0.2457627118644068 0.7542372881355932]",

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	expressionMost = 1024    // characters
-	pointsMost     = 5000000 // that a request may be worked out from: 230 metrics of 15 days, minute by minute
+	maxExpression = 1024    // characters
+	maxPoints     = 5000000 // the datapoints that a request may read: 230 metrics over 15 days at one per minute
 )
 
 // Point is the value of a metric or an expression in the period that begins with At.
@@ -22,14 +22,14 @@ type Point struct {
 	Value float64
 }
 
-// evaluation answers the queries of a request, each once.
+// evaluation evaluates the queries of a request, each at most once.
 type evaluation struct {
 	a        *Answers
 	queries  map[string]cloudwatch.MetricDataQuery
 	from, to time.Time
 	done     map[string]term
-	busy     map[string]bool // expressions that are being worked out: one that needs itself has no answer
-	count    int             // of points that were looked at
+	busy     map[string]bool // expressions being evaluated, to detect cycles
+	count    int             // of datapoints read
 	read     map[string]map[string][]bucket
 }
 
@@ -47,15 +47,15 @@ func (a *Answers) newEvaluation(list []cloudwatch.MetricDataQuery, from, to time
 		if (q.MetricStat == nil) == (q.Expression == "") {
 			return nil, cloudwatch.InvalidParameterCombinationException.New("The query %q must have either MetricStat or Expression.", q.Id)
 		}
-		if len(q.Expression) > expressionMost {
-			return nil, cloudwatch.InvalidParameterValueException.New("The expression %q is longer than %d characters.", q.Id, expressionMost)
+		if len(q.Expression) > maxExpression {
+			return nil, cloudwatch.InvalidParameterValueException.New("The expression %q is longer than %d characters.", q.Id, maxExpression)
 		}
 		e.queries[q.Id] = q
 	}
 	return e, nil
 }
 
-// Check refuses queries that could not be answered at any time.
+// Check rejects invalid queries.
 func Check(list []cloudwatch.MetricDataQuery) error {
 	e, err := (&Answers{Store: &Store{}, Now: func() time.Time { return time.Time{} }}).newEvaluation(list, time.Time{}, time.Time{})
 	for i := 0; err == nil && i < len(list); i++ {
@@ -108,15 +108,15 @@ func (e *evaluation) named(id string) (t term, err error) {
 	return t, e.spend(t.size())
 }
 
-// spend counts points that were looked at, and is an error when it is enough.
+// spend counts datapoints, and fails when the request's limit is exceeded.
 func (e *evaluation) spend(points int) error {
-	if e.count += points; e.count > pointsMost {
-		return cloudwatch.LimitExceededException.New("The request covers more than %d values. Use a longer Period or a shorter time range.", pointsMost)
+	if e.count += points; e.count > maxPoints {
+		return cloudwatch.LimitExceededException.New("The request covers more than %d values. Use a longer Period or a shorter time range.", maxPoints)
 	}
 	return nil
 }
 
-// Minutes gives what queries of one period come to in the last while. One of them has the result.
+// Minutes evaluates queries with a common period over a recent time range. One of them returns the result.
 func (a *Answers) Minutes(queries []cloudwatch.MetricDataQuery, from, to time.Time) ([]Point, error) {
 	e, err := a.newEvaluation(queries, from, to)
 	if err != nil {
@@ -125,7 +125,7 @@ func (a *Answers) Minutes(queries []cloudwatch.MetricDataQuery, from, to time.Ti
 	return e.points(resultOf(queries))
 }
 
-// buckets reads all metrics together that the request wants of the same nodes.
+// buckets reads all metrics that the request needs from the same nodes in one pass.
 func (e *evaluation) buckets(m *cloudwatch.MetricStat, period time.Duration) ([]bucket, error) {
 	alike := func(m *cloudwatch.MetricStat) string {
 		return fmt.Sprint(m.Metric.Namespace, m.Metric.Dimensions, m.Period)

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Families are the commands of each of ACL's categories, as a server tells them (ACL CAT).
+// Families are the commands of each ACL category, as ACL CAT reports them.
 type Families map[string][]string
 
 // Categories are those that metrics are made of.

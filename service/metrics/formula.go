@@ -30,7 +30,7 @@ const (
 	aNumber termKind = iota
 	aWord
 	aSeries // one
-	anArray // of any number, as in [a, b] and METRICS()
+	anArray // of any length, as in [a, b] and METRICS()
 )
 
 // formula is read from left to right.
@@ -93,7 +93,7 @@ type operator struct {
 
 var or, and = func(a, b float64) float64 { return truth(a != 0 || b != 0) }, func(a, b float64) float64 { return truth(a != 0 && b != 0) }
 
-// operators by rank, those that bind least first. A sign stands before others that it begins.
+// operators by ascending precedence. An operator is listed before those that are its prefixes.
 var operators = [][]operator{
 	{{"||", or}, {"OR ", or}},
 	{{"&&", and}, {"AND ", and}},
@@ -135,7 +135,7 @@ var (
 	quoted    = regexp.MustCompile(`^("[^"]*"|'[^']*')`)
 )
 
-// cut takes a word of a kind off the front, "" if there is none.
+// cut consumes a token of a kind, or returns "".
 func (f *formula) cut(kind *regexp.Regexp) string {
 	word := kind.FindString(f.text)
 	f.text = f.text[len(word):]
@@ -205,7 +205,7 @@ func (f *formula) value() (term, error) {
 	return f.call(name)
 }
 
-// metricsCall is the function that gives all queries of the request.
+// metricsCall is the name of the function that returns all queries of the request.
 const metricsCall = "METRICS"
 
 // call reads the arguments of a function, whose name and bracket have been read, and calls it.
@@ -317,7 +317,7 @@ func (f *formula) combine(a, b term, of func(a, b float64) float64) (term, error
 	return out, f.e.spend(out.size())
 }
 
-// appendPoint leaves out what is no number, which JSON could not have.
+// appendPoint omits NaN and infinity, which JSON cannot represent.
 func appendPoint(list []Point, at time.Time, v float64) []Point {
 	if math.IsNaN(v) || math.IsInf(v, 0) {
 		return list

@@ -1,4 +1,4 @@
-// The bytes of a day's file: frames, each with a checksum, so that what follows damage is found again.
+// The format of a day's file: frames with checksums, so that reading can resume after damage.
 
 package metrics
 
@@ -24,7 +24,7 @@ const (
 	kindRow     = 'R' // the minute of the day, and a number for each metric of the heading
 )
 
-// heading says whose the rows are and what is in them.
+// heading identifies the node and the metrics of the rows that follow.
 type heading struct {
 	Node    Node
 	Metrics []string
@@ -71,7 +71,7 @@ func frames(b []byte, f func(content []byte)) {
 	}
 }
 
-// readHeading gives nil for what is none.
+// readHeading returns nil for an invalid heading.
 func readHeading(content []byte) *heading {
 	h := &heading{}
 	if content[0] != kindHeading || json.Unmarshal(content[1:], h) != nil {
@@ -80,7 +80,7 @@ func readHeading(content []byte) *heading {
 	return h
 }
 
-// scan calls f with the values that metrics have in a day's file. which is the place of a metric in the list.
+// scan calls f with the values of metrics in a day's file. which is the index of a metric in the list.
 func scan(b []byte, day time.Time, metrics []string, f func(which int, minute time.Time, v float64)) {
 	var columns []int // the metric that each has, -1 for others; it ends with the last that matters
 	frames(b, func(content []byte) {

@@ -1,4 +1,4 @@
-// Functions of formulas. Each says whether it can do anything with its arguments.
+// The functions of metric math. Each reports whether its arguments are valid.
 
 package metrics
 
@@ -24,7 +24,7 @@ var functions = map[string]function{
 
 func functionNames() []string { return append(slices.Sorted(maps.Keys(functions)), metricsCall) }
 
-// together makes one series of several, time by time, and one number of one series.
+// together aggregates several series into one, or one series into a scalar.
 func together(of statistic) function {
 	return func(_ *evaluation, arguments []term) (term, bool) {
 		if len(arguments) != 1 || arguments[0].kind < aSeries {
@@ -78,7 +78,7 @@ func runningSum(list []Point) []Point {
 	})
 }
 
-// apart treats every series by itself.
+// apart applies a function to each series separately.
 func apart(of func(list []Point) []Point) function {
 	return func(_ *evaluation, arguments []term) (term, bool) {
 		if len(arguments) != 1 || arguments[0].kind < aSeries {
@@ -107,7 +107,8 @@ func steps(of func(before, now Point) float64) function {
 	})
 }
 
-// choose is IF(condition, value) and IF(condition, value, otherwise). Without the last, there is nothing where the condition does not hold.
+// choose is IF(condition, value) and IF(condition, value, otherwise). Without the last, there is nothing where the
+// condition does not hold.
 func choose(_ *evaluation, arguments []term) (term, bool) {
 	if len(arguments) == 2 {
 		arguments = append(arguments, term{number: none})
@@ -145,7 +146,8 @@ func choose(_ *evaluation, arguments []term) (term, bool) {
 	return term{kind: aSeries, series: [][]Point{out}, period: condition.period}, true
 }
 
-// fill is FILL(series or array, filler): a value for every period that has none. The filler is a number, a series, REPEAT or LINEAR.
+// fill is FILL(series or array, filler): a value for every period that has none. The filler is a number, a series,
+// REPEAT or LINEAR.
 func fill(e *evaluation, arguments []term) (term, bool) {
 	if len(arguments) != 2 || arguments[0].kind < aSeries {
 		return term{}, false
@@ -166,7 +168,7 @@ func fill(e *evaluation, arguments []term) (term, bool) {
 				filled = appendPoint(filled, at, filler(with, list, next, at))
 			}
 		}
-		if out.series, size = append(out.series, filled), size+len(filled); size > pointsMost {
+		if out.series, size = append(out.series, filled), size+len(filled); size > maxPoints {
 			break // the caller refuses the request
 		}
 	}
@@ -191,7 +193,7 @@ func filler(with term, list []Point, next int, at time.Time) float64 {
 	return none
 }
 
-// periodOfSeries is for figures per second: calls/PERIOD(calls).
+// periodOfSeries is for rates per second: calls/PERIOD(calls).
 func periodOfSeries(_ *evaluation, arguments []term) (term, bool) {
 	if len(arguments) != 1 || arguments[0].period <= 0 {
 		return term{}, false

@@ -1,4 +1,4 @@
-// What alarms do when their state changes, and the history of that.
+// The actions and the history of alarm state changes.
 
 package metrics
 
@@ -15,13 +15,13 @@ import (
 	"github.com/cachesrv/cachesrv/service/api/cloudwatch"
 )
 
-// historyKept is for how long CloudWatch tells of a change.
+// historyKept is the retention of alarm history in CloudWatch.
 const historyKept = 30 * 24 * time.Hour
 
-// happened is an entry of the history.
-type happened struct{ cloudwatch.AlarmHistoryItem }
+// historyEntry is an entry of the history.
+type historyEntry struct{ cloudwatch.AlarmHistoryItem }
 
-func (h happened) When() time.Time { return h.Timestamp }
+func (h historyEntry) When() time.Time { return h.Timestamp }
 
 const (
 	itemConfiguration = "ConfigurationUpdate"
@@ -35,12 +35,12 @@ func (a *Alarms) note(name, kind, summary string, data any) error {
 	if err != nil {
 		return err
 	}
-	return a.history.Add(happened{cloudwatch.AlarmHistoryItem{
+	return a.history.Add(historyEntry{cloudwatch.AlarmHistoryItem{
 		AlarmName: name, AlarmType: "MetricAlarm", Timestamp: a.answers.Now().UTC(), HistoryItemType: kind, HistorySummary: summary, HistoryData: string(text),
 	}})
 }
 
-// act records a change of state, and tells the topics that are to hear of it. a.mu is held.
+// act records a state change and notifies the alarm's topics. a.mu is held.
 func (a *Alarms) act(old, now *alarm) error {
 	type state struct {
 		Value  string `json:"stateValue"`
@@ -68,7 +68,7 @@ func (a *Alarms) subject(now *alarm) string {
 	return fmt.Sprintf("%s: %q in %s", now.StateValue, now.AlarmName, a.answers.region())
 }
 
-// region is where alarms are said to be.
+// region returns the region in the ARNs of alarms.
 func (a *Answers) region() string { return cmp.Or(a.Region, "local") }
 
 // message is what CloudWatch publishes.
@@ -94,7 +94,7 @@ func (a *Alarms) message(old, now *alarm) string {
 			trigger["StatisticType"], trigger["Statistic"] = "ExtendedStatistic", now.ExtendedStatistic
 		}
 	}
-	text, _ := json.Marshal(map[string]any{ // numbers and texts always have a JSON form
+	text, _ := json.Marshal(map[string]any{ // numbers and strings always encode
 		"AlarmName": now.AlarmName, "AlarmDescription": now.AlarmDescription, "AWSAccountId": "000000000000", "AlarmConfigurationUpdatedTimestamp": wireTime(now.AlarmConfigurationUpdatedTimestamp),
 		"NewStateValue": now.StateValue, "NewStateReason": now.StateReason, "StateChangeTime": wireTime(now.StateTransitionedTimestamp), "Region": a.answers.region(), "AlarmArn": now.AlarmArn,
 		"OldStateValue": old.StateValue, "OKActions": now.OKActions, "AlarmActions": now.AlarmActions, "InsufficientDataActions": now.InsufficientDataActions, "Trigger": trigger,
@@ -109,7 +109,7 @@ func (a *Alarms) describeAlarmHistory(_ context.Context, in *cloudwatch.Describe
 	if err != nil {
 		return nil, err
 	}
-	list := a.history.Those(func(h *happened) bool {
+	list := a.history.Those(func(h *historyEntry) bool {
 		return (in.AlarmName == "" || h.AlarmName == in.AlarmName) && (in.AlarmTypes == nil || slices.Contains(in.AlarmTypes, h.AlarmType)) && (in.HistoryItemType == "" || h.HistoryItemType == in.HistoryItemType) &&
 			!h.Timestamp.Before(in.StartDate) && (in.EndDate.IsZero() || !h.Timestamp.After(in.EndDate))
 	})
@@ -117,7 +117,7 @@ func (a *Alarms) describeAlarmHistory(_ context.Context, in *cloudwatch.Describe
 		slices.Reverse(list)
 	}
 	out := &cloudwatch.DescribeAlarmHistoryOutput{}
-	shown, next, err := page(list, func(h happened) string { return api.TimeKey(h.Timestamp, in.ScanBy != "TimestampAscending") }, in.NextToken, limit)
+	shown, next, err := page(list, func(h historyEntry) string { return api.TimeKey(h.Timestamp, in.ScanBy != "TimestampAscending") }, in.NextToken, limit)
 	for _, h := range shown {
 		out.AlarmHistoryItems = append(out.AlarmHistoryItems, h.AlarmHistoryItem)
 	}

@@ -12,7 +12,7 @@ import (
 type metric struct {
 	name string
 	unit string
-	of   func(*span) float64 // none: there is no true figure
+	of   func(*span) float64 // none if there is no value
 }
 
 const (
@@ -40,7 +40,7 @@ func percent(part, whole float64) float64 {
 	return 100 * part / whole
 }
 
-// machineRows are true for every node of a machine.
+// machineRows are the metrics of the host, which all its nodes share.
 var machineRows = []metric{
 	{"CPUUtilization", unitPercent, func(s *span) float64 { return percent(s.grown("machine.busy"), s.grown("machine.ticks")) }},
 	gauge("FreeableMemory", unitBytes, "machine.MemAvailable"),
@@ -49,7 +49,7 @@ var machineRows = []metric{
 
 // engineThreads is how many CPUs a server can use for commands: all of the machine's but one.
 func engineThreads(s *span) float64 {
-	processors := cmp.Or(s.now[machineProcessors], float64(runtime.NumCPU())) // a host with an older program does not say
+	processors := cmp.Or(s.now[machineProcessors], float64(runtime.NumCPU())) // a host of an earlier release does not report it
 	return max(processors-1, 1)
 }
 
@@ -186,7 +186,7 @@ var units = func() map[string]string {
 	return all
 }()
 
-// databases sums up a figure of db0, db1 and so on.
+// databases sums a statistic over db0, db1 and so on.
 func databases(s *span, figure string) (sum float64) {
 	for name, v := range s.now {
 		if strings.HasPrefix(name, "db") && strings.HasSuffix(name, figure) {

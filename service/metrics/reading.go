@@ -1,4 +1,4 @@
-// reading: what a server and its machine say of themselves at one moment, as numbers by name.
+// Reading: the statistics of a server and its host at one time, by name.
 
 package metrics
 
@@ -16,7 +16,8 @@ type Reading struct {
 	Figures map[string]float64
 }
 
-// InfoFigures reads the reply of INFO. cmdstat_get:calls=1,usec=9 becomes cmdstat_get.calls and cmdstat_get.usec; role:master becomes role.master.
+// InfoFigures reads the reply of INFO. cmdstat_get:calls=1,usec=9 becomes cmdstat_get.calls and cmdstat_get.usec;
+// role:master becomes role.master.
 func InfoFigures(text string) map[string]float64 {
 	figures := map[string]float64{}
 	for line := range strings.SplitSeq(text, "\r\n") {
@@ -57,7 +58,8 @@ func StatsFigures(lines []string) map[string]float64 {
 	return figures
 }
 
-// MachineFigures reads what Linux says of the whole machine. What it does not say is missing. The moment of its start tells machines apart.
+// MachineFigures reads the host's counters from Linux, and omits those that are unavailable. The boot time identifies
+// the host.
 func MachineFigures() map[string]float64 {
 	figures := map[string]float64{machineProcessors: float64(runtime.NumCPU())}
 	if text, err := os.ReadFile("/proc/stat"); err == nil {
@@ -69,7 +71,7 @@ func MachineFigures() map[string]float64 {
 		}
 		for i, word := range strings.Fields(line) {
 			v, err := strconv.ParseFloat(word, 64)
-			if err != nil || i > 8 { // time of guests is in that of users already
+			if err != nil || i > 8 { // guest time is already included in user time
 				continue
 			}
 			figures["machine.ticks"] += v
@@ -103,7 +105,7 @@ type span struct {
 	called      []string // see commands
 }
 
-// gauge gives none where the server does not say it.
+// gauge returns none if the server does not report the value.
 func (s *span) gauge(name string) float64 {
 	if v, is := s.now[name]; is {
 		return v
@@ -111,7 +113,7 @@ func (s *span) gauge(name string) float64 {
 	return none
 }
 
-// grown is by how much a counter has grown. One that is lower than before began anew.
+// grown returns the increase of a counter. A decrease means that it was reset.
 func (s *span) grown(name string) float64 {
 	now, is := s.now[name]
 	if !is || s.before == nil {

@@ -10,32 +10,32 @@ import (
 	"time"
 )
 
-// Recorder makes a row of each node's readings every minute. One goroutine has it.
+// Recorder turns each node's readings into a row every minute. It is not safe for concurrent use.
 type Recorder struct {
 	store     *Store
 	last      map[string]seen // by the nodes' directories
-	begun, at time.Time       // when it recorded first, and last
+	begun, at time.Time       // the times of the first and the last recording
 	today     string
-	Families  Families // nil until a server has told them
+	Families  Families // nil until a server has reported them
 }
 
-// seen is the last reading of a node. One that did not answer since then may still do.
+// seen is the last reading of a node. It is kept while the node does not respond.
 type seen struct {
 	at      time.Time
 	figures map[string]float64
 }
 
 const (
-	forgotten = 10 * time.Minute // after which a node that does not answer is most likely gone
-	readTime  = 5 * time.Second  // that readings may take: a server says how long it has been up a bit later than the others
+	forgotten = 10 * time.Minute // after which an unresponsive node is assumed to be removed
+	readTime  = 5 * time.Second  // the allowance for polling: a server reports its uptime slightly later than the others
 )
 
-// NewRecorder makes one that appends to a store.
+// NewRecorder returns a recorder that appends to a store.
 func NewRecorder(s *Store) *Recorder {
 	return &Recorder{store: s, last: map[string]seen{}}
 }
 
-// justStarted is the reading before the first of a server that was started meanwhile: its own counters began at 0, not the machine's.
+// justStarted returns the baseline for a newly started server: its own counters began at 0, but the host's did not.
 func justStarted(now map[string]float64) map[string]float64 {
 	before := map[string]float64{}
 	for name, v := range now {
@@ -46,7 +46,7 @@ func justStarted(now map[string]float64) map[string]float64 {
 	return before
 }
 
-// Record takes the readings of all nodes at the end of a minute. The first only show from where counters grow.
+// Record takes the readings of all nodes at the end of a minute. The first readings are only a baseline.
 func (r *Recorder) Record(now time.Time, list []Reading) error {
 	first, failed := r.at.IsZero(), error(nil)
 	if first {
@@ -62,14 +62,15 @@ func (r *Recorder) Record(now time.Time, list []Reading) error {
 		dir, up := reading.Node.dir(), time.Duration(reading.Figures["uptime_in_seconds"]+reading.Figures["uptime"])*time.Second
 		before, known := r.last[dir]
 		r.last[dir] = seen{now, reading.Figures}
-		if !known || before.at.Before(r.at) && up < now.Sub(before.at) { // it is new, or has been started anew while nobody looked
+		if !known || before.at.Before(r.at) && up < now.Sub(before.at) { // it is new, or has restarted since the last reading
 			if first || up > now.Sub(r.begun)+readTime {
 				continue
 			}
 			before = seen{now.Add(-max(up, now.Sub(r.at))), justStarted(reading.Figures)}
 		}
 		s := &span{now: reading.Figures, before: before.figures, time: now.Sub(before.at), families: r.Families}
-		if s.before[machineStart] != reading.Figures[machineStart] { // the node is on another machine now, whose counters have nothing to do with the former's
+		// The node has moved to another host, whose counters are unrelated.
+		if s.before[machineStart] != reading.Figures[machineStart] {
 			maps.Copy(s.before, justStarted(reading.Figures))
 		}
 		failed = cmp.Or(r.append(now, reading.Node, s), failed)

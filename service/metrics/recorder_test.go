@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// infoOf is a reply of INFO with the figures that change.
+// infoOf returns a reply to INFO with the values that vary.
 func infoOf(r *rand.Rand, old map[string]int) string {
 	text := "role:master\r\nuptime_in_seconds:100000\r\nmaxmemory:1103269650\r\nmem_fragmentation_ratio:1.0" + fmt.Sprint(r.IntN(9)) + "\r\n"
 	for _, name := range []string{"keyspace_hits", "keyspace_misses", "total_net_input_bytes", "total_net_output_bytes", "total_net_repl_output_bytes", "expired_keys", "evicted_keys", "total_connections_received"} {
@@ -26,7 +26,8 @@ func infoOf(r *rand.Rand, old map[string]int) string {
 
 var someFamilies = Families{"read": {"get", "hget"}, "write": {"set", "hset"}, "string": {"get", "set"}, "hash": {"hget", "hset"}, "list": {"lpush"}}
 
-// TestOnAnotherMachine: what a machine has done since it was started is not taken for the last minute of a node that has moved there.
+// TestOnAnotherMachine: after a node has moved, the new host's counters since boot are not attributed to the last
+// minute.
 func TestOnAnotherMachine(t *testing.T) {
 	s := open(t, t.TempDir())
 	r, node := NewRecorder(s), Node{Cluster: "shop", Number: "0001"}
@@ -44,7 +45,8 @@ func TestOnAnotherMachine(t *testing.T) {
 	want(t, get(t, s, node, "EngineCPUUtilization"), map[int]float64{2: 12.5})
 }
 
-// TestNothingIsLostWithAReading: a server that does not answer at a full minute tells the next time what it has done, also if it is new. Of one that ran before nobody looked, nobody knows since when it counts.
+// TestNothingIsLostWithAReading: the activity of a server that misses a poll is counted at the next one, even if it is
+// new. That of a server that ran before recording began is not, because its start is unknown.
 func TestNothingIsLostWithAReading(t *testing.T) {
 	s := open(t, t.TempDir())
 	r := NewRecorder(s)
@@ -57,7 +59,7 @@ func TestNothingIsLostWithAReading(t *testing.T) {
 		{},
 		{hits(old, 620, 15), hits(fresh, 100, 3), hits(strange, 900, 70)},
 		{},
-		{hits(old, 20, 50), hits(fresh, 220, 4), hits(strange, 1020, 71)}, // the first was started anew
+		{hits(old, 20, 50), hits(fresh, 220, 4), hits(strange, 1020, 71)}, // the first has restarted
 	} {
 		if err := r.Record(midnight.Add(time.Duration(minute)*time.Minute), list); err != nil {
 			t.Fatal(err)
@@ -68,7 +70,8 @@ func TestNothingIsLostWithAReading(t *testing.T) {
 	want(t, get(t, s, strange, "CacheHits"), map[int]float64{3: 1})
 }
 
-// TestSizeOfFifteenDays is the promise of docs/service-monitoring.md: 100 caches with a primary and two replicas take less than 1 GB.
+// TestSizeOfFifteenDays is the promise of docs/service-monitoring.md: 100 caches with a primary and two replicas take
+// less than 1 GB.
 func TestSizeOfFifteenDays(t *testing.T) {
 	random, old, dir := rand.New(rand.NewPCG(3, 4)), map[string]int{}, t.TempDir()
 	r := NewRecorder(open(t, dir))
@@ -104,7 +107,8 @@ func TestMetricsOfRedis(t *testing.T) {
 	}
 	record(0, "role:master\r\nuptime_in_seconds:500\r\nkeyspace_hits:1000\r\nkeyspace_misses:10\r\ncmdstat_get:calls=10,usec=50\r\n")
 	record(1, "role:master\r\nuptime_in_seconds:560\r\nkeyspace_hits:1090\r\nkeyspace_misses:20\r\nused_memory:50\r\nmaxmemory:200\r\ndb0:keys=3,expires=1,avg_ttl=5\r\ndb12:keys=4,expires=0,avg_ttl=0\r\ncmdstat_get:calls=14,usec=70\r\n")
-	record(2, "role:slave\r\nmaster_link_status:up\r\nmaster_last_io_seconds_ago:2\r\nuptime_in_seconds:5\r\nkeyspace_hits:7\r\nkeyspace_misses:0\r\n") // started anew
+	// Restarted.
+	record(2, "role:slave\r\nmaster_link_status:up\r\nmaster_last_io_seconds_ago:2\r\nuptime_in_seconds:5\r\nkeyspace_hits:7\r\nkeyspace_misses:0\r\n")
 	record(3, "role:slave\r\nmaster_link_status:down\r\nmaster_last_io_seconds_ago:-1\r\nmaster_link_down_since_seconds:9\r\nuptime_in_seconds:65\r\nkeyspace_hits:7\r\nkeyspace_misses:0\r\n")
 	for name, values := range map[string]map[int]float64{
 		"CacheHits": {0: 90, 1: 7, 2: 0}, "CacheMisses": {0: 10, 1: 0, 2: 0}, "CacheHitRate": {0: 90, 1: 100}, "DatabaseMemoryUsagePercentage": {0: 25}, "CurrItems": {0: 7, 1: 0, 2: 0},

@@ -4,7 +4,7 @@ package metrics
 
 import "strings"
 
-// lagAtPrimary is the figure of a replica that holds its lag in milliseconds, as its primary reports it.
+// lagAtPrimary names the value with a replica's lag in milliseconds, as its primary reports it.
 const lagAtPrimary = "primary.lag_ms"
 
 func replicaLagFigure(address string) string { return "replica." + address + ".lag_ms" }

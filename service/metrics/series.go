@@ -32,7 +32,7 @@ func (n Node) dimensionSets() [][]cloudwatch.Dimension {
 	return sets
 }
 
-// has tells whether these are all dimensions of a set, in any order.
+// has reports whether these are exactly the dimensions of a set, in any order.
 func (n Node) has(asked []cloudwatch.Dimension) bool {
 	return slices.ContainsFunc(n.dimensionSets(), func(set []cloudwatch.Dimension) bool { return sameDimensions(set, asked) })
 }
@@ -47,7 +47,7 @@ type bucket struct {
 	values []float64
 }
 
-// question asks for metrics of the same nodes. Periods are counted from from.
+// question is a query for metrics of the same nodes. Periods are counted from from.
 type question struct {
 	namespace  string
 	dimensions []cloudwatch.Dimension
@@ -56,7 +56,7 @@ type question struct {
 	period     time.Duration
 }
 
-// buckets gives the periods in which something was measured, oldest first, for each of the names.
+// buckets returns the periods with data for each of the names, oldest first.
 func (s *Store) buckets(q question, now time.Time) ([][]bucket, error) {
 	all := make([][]bucket, len(q.names))
 	if q.namespace != namespace {
@@ -107,7 +107,7 @@ const (
 	roleReplica = "Replica"
 )
 
-// withoutRole parts the dimension that is no node's for good from the others.
+// withoutRole separates the role, which changes over time, from the other dimensions.
 func withoutRole(all []cloudwatch.Dimension) (others []cloudwatch.Dimension, role string) {
 	for _, d := range all {
 		if d.Name == dimensionRole && (d.Value == rolePrimary || d.Value == roleReplica) {
@@ -126,7 +126,7 @@ func minTime(a, b time.Time) time.Time {
 	return b
 }
 
-// statistic makes one number of what was measured.
+// statistic aggregates a bucket into one number.
 type statistic func(values []float64) float64
 
 var statistics = map[string]statistic{
@@ -144,7 +144,7 @@ func sum(values []float64) (total float64) {
 	return total
 }
 
-// findStatistic knows p99 and its like too.
+// findStatistic also accepts percentiles such as p99.
 func findStatistic(name string) (statistic, error) {
 	if f := statistics[name]; f != nil {
 		return f, nil
@@ -157,7 +157,7 @@ func findStatistic(name string) (statistic, error) {
 	return nil, cloudwatch.InvalidParameterValueException.New("The value %q for the statistic is not one of SampleCount, Average, Sum, Minimum, Maximum and p0 to p100.", name)
 }
 
-// percentile lies between the two values that are nearest to the share.
+// percentile interpolates between the two nearest values.
 func percentile(values []float64, share float64) float64 {
 	values = slices.Clone(values)
 	slices.Sort(values)
@@ -167,7 +167,7 @@ func percentile(values []float64, share float64) float64 {
 	return v + (values[int(math.Ceil(at))]-v)*(at-low)
 }
 
-// periodOf checks the length of a period, in seconds. Those below a minute exist in the API; here nothing is measured more often.
+// periodOf validates a period in seconds. The API allows periods below a minute, but there is no such data here.
 func periodOf(seconds int) (time.Duration, error) {
 	if seconds <= 0 || seconds > 7*86400 || seconds%60 != 0 && !slices.Contains([]int{1, 5, 10, 20, 30}, seconds) {
 		return 0, cloudwatch.InvalidParameterValueException.New("The parameter Period must be 1, 5, 10, 20, 30 or a multiple of 60, a week at most, not %d.", seconds)
@@ -182,7 +182,7 @@ func checkSpan(from, to time.Time) error {
 	return nil
 }
 
-// checkUnit refuses what CloudWatch would answer with nothing: there is no conversion.
+// checkUnit rejects a unit for which CloudWatch would return no data: units are not converted.
 func checkUnit(metric, unit string) error {
 	if known := units[metric]; unit != "" && known != "" && unit != known {
 		return cloudwatch.InvalidParameterValueException.New("%s is measured in %s, not in %s.", metric, known, fmt.Sprintf("%q", unit))

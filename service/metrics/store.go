@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// Kept is for how long metrics are.
+// Kept is the retention of metrics.
 const Kept = 15 * 24 * time.Hour
 
 const dayForm = "20060102"
@@ -29,25 +29,25 @@ type Node struct {
 
 func (n Node) dir() string { return n.Cluster + "." + n.Number }
 
-// Store appends rows, and reads files anew for each request: the system has them in memory.
+// Store appends rows, and rereads files for each request, relying on the page cache.
 type Store struct {
 	dir string
 
-	mu    sync.Mutex // guards what follows
-	nodes map[string]*shelf
+	mu    sync.Mutex // guards the fields below
+	nodes map[string]*nodeFiles
 }
 
-// shelf is what is known of a node's files.
-type shelf struct {
+// nodeFiles is the index entry of a node's files.
+type nodeFiles struct {
 	heading heading
 	day     string // of the file whose last heading that is; "": this process has not written any
 	last    time.Time
 	row     []float64 // the last that this process has written
 }
 
-// Open takes a directory that is made if there is none. Files that cannot be read are as good as empty.
+// Open opens or creates a store. Unreadable files are treated as empty.
 func Open(dir string) (*Store, error) {
-	s := &Store{dir: dir, nodes: map[string]*shelf{}}
+	s := &Store{dir: dir, nodes: map[string]*nodeFiles{}}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
@@ -63,8 +63,8 @@ func Open(dir string) (*Store, error) {
 	return s, nil
 }
 
-// find reads the newest file of a node that says whose it is; nil: none does.
-func (s *Store) find(dir string) *shelf {
+// find reads the newest file of a node that has a valid heading, or returns nil.
+func (s *Store) find(dir string) *nodeFiles {
 	days, err := os.ReadDir(filepath.Join(s.dir, dir))
 	if err != nil {
 		return nil
@@ -74,7 +74,7 @@ func (s *Store) find(dir string) *shelf {
 		if err != nil {
 			continue
 		}
-		n := &shelf{}
+		n := &nodeFiles{}
 		b, _ := os.ReadFile(filepath.Join(s.dir, dir, f.Name()))
 		frames(b, func(content []byte) {
 			if h := readHeading(content); h != nil && h.Node.dir() == dir {
@@ -96,7 +96,7 @@ func (s *Store) append(minute time.Time, h heading, values []float64) error {
 	defer s.mu.Unlock()
 	n := s.nodes[dir]
 	if n == nil {
-		n = &shelf{}
+		n = &nodeFiles{}
 		s.nodes[dir] = n
 	}
 	var b []byte
@@ -123,7 +123,7 @@ func (s *Store) append(minute time.Time, h heading, values []float64) error {
 	return err
 }
 
-// list gives the nodes with metrics in a minute or since then, by name.
+// list returns the nodes with metrics since a minute, sorted by name.
 func (s *Store) list(since time.Time) (list []heading) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -136,7 +136,7 @@ func (s *Store) list(since time.Time) (list []heading) {
 	return list
 }
 
-// read calls f with a node's values of metrics in the minutes from one to before another. which is the place of a metric in the list.
+// read calls f with a node's values in a half-open range of minutes. which is the index of a metric in the list.
 func (s *Store) read(n Node, metrics []string, from, to time.Time, f func(which int, minute time.Time, v float64)) error {
 	for day := from.UTC().Truncate(24 * time.Hour); day.Before(to); day = day.Add(24 * time.Hour) {
 		b, err := os.ReadFile(filepath.Join(s.dir, n.dir(), day.Format(dayForm)))
@@ -165,7 +165,7 @@ func (s *Store) expire(now time.Time) error {
 	return err
 }
 
-// Expire removes from a store's directory the files of days that are over for longer than metrics are kept. Of the nodes that are gone nothing is left.
+// Expire removes the files of days beyond the retention, and the directories that become empty.
 func Expire(store string, now time.Time) (gone []string, failed error) {
 	nodes, failed := os.ReadDir(store)
 	for _, n := range nodes {
@@ -190,10 +190,11 @@ func Expire(store string, now time.Time) (gone []string, failed error) {
 	return gone, failed
 }
 
-// Glance is how a cache was in the last minute, in percent; NaN: nobody knows.
+// Glance has the key metrics of a cache in the last minute, in percent. NaN means unknown.
 type Glance struct{ Memory, HitRate float64 }
 
-// Latest gives a glance at each replication group and cache cluster, by its name in CloudWatch's words: ReplicationGroupId/shop. It reads no files.
+// Latest returns a Glance for each replication group and cache cluster by its CloudWatch name, such as
+// ReplicationGroupId/shop. It reads no files.
 func (s *Store) Latest(now time.Time) map[string]Glance {
 	type sums struct{ memory, hits, looks float64 }
 	found := map[string]sums{}

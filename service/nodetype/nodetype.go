@@ -16,7 +16,7 @@ var sizes = []struct {
 	{"r5 r6g r7g", map[string]float64{"large": 13.07, "xlarge": 26.32, "2xlarge": 52.82, "4xlarge": 105.81, "8xlarge": 209.55, "12xlarge": 317.77, "16xlarge": 419.09, "24xlarge": 635.61}},
 }
 
-// Memory gives the GiB of all types by their names, as cache.t4g.micro. The map is the caller's.
+// Memory returns the GiB of each type by name, such as cache.t4g.micro. The caller owns the map.
 func Memory() map[string]float64 {
 	all := map[string]float64{}
 	for _, row := range sizes {

@@ -1,5 +1,6 @@
-// Servers as processes that outlive whoever started them.
+// Server processes that outlive the service.
 
-// Package process starts servers in sessions of their own and finds them again after a restart of the program that looks after them. Each has a directory, and holds a lock on a file
-// there from before its first instruction until its end, however that comes: who can take the lock knows that nobody runs.
+// Package process starts servers in their own sessions, and finds them again after the service restarts. Each server
+// has a directory, and holds a lock on a file there from before its first instruction until it exits. So if the lock
+// can be taken, no server is running.
 package process

@@ -22,27 +22,27 @@ import (
 
 const (
 	lockFile   = "lock"
-	outputFile = "output" // what is said before the log is open, and a crash's last words
+	outputFile = "output" // output before the log is open, and crash reports
 )
 
 // PIDFile is written by a server in its directory, and removed unless it crashes.
 const PIDFile = "pid"
 
-// Process is a server that runs apart from whoever looks after it.
+// Process is a server that runs independently of the service.
 type Process struct {
 	PID   int
-	watch *os.File // the process, as the system lets others wait for it
+	watch *os.File // a pidfd, which can be waited for without being the parent
 	ended chan struct{}
-	how   string // how it ended; read after ended
+	how   string // how it exited; read after ended is closed
 }
 
-// Start runs program in dir. ErrRuns: one runs there already.
+// Start runs program in dir. It returns ErrRuns if a process is already running there.
 func Start(dir, program string, log hclog.Logger, args ...string) (*Process, error) {
 	lock, err := os.OpenFile(filepath.Join(dir, lockFile), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	defer lock.Close() // the process has it
+	defer lock.Close() // the child has inherited it
 	if err := locked(lock); err != nil {
 		return nil, err
 	}
@@ -71,7 +71,7 @@ func Start(dir, program string, log hclog.Logger, args ...string) (*Process, err
 		p.wait()
 		_ = c.Wait()
 		p.how = c.ProcessState.String()
-		if words := lastWords(dir); words != "" && !c.ProcessState.Success() {
+		if words := outputTail(dir); words != "" && !c.ProcessState.Success() {
 			p.how += ": " + words
 		}
 		close(p.ended)
@@ -79,7 +79,7 @@ func Start(dir, program string, log hclog.Logger, args ...string) (*Process, err
 	return p, nil
 }
 
-// Find gives the process that runs in dir, nil if there is none. One that has only just begun is waited for, as it has to say who it is.
+// Find returns the process that runs in dir, or nil. It waits for a starting process to write its PID file.
 func Find(dir string, log hclog.Logger) (*Process, error) {
 	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(5 * time.Millisecond) {
 		switch runs, err := Runs(dir); {
@@ -99,7 +99,7 @@ func Find(dir string, log hclog.Logger) (*Process, error) {
 		if err != nil {
 			continue
 		}
-		// Whoever has the lock now has had it all the time, so the number was not another's.
+		// The lock has been held throughout, so the PID has not been reused.
 		if runs, err := Runs(dir); err != nil || !runs {
 			watch.Close()
 			continue
@@ -113,7 +113,7 @@ func Find(dir string, log hclog.Logger) (*Process, error) {
 	}
 }
 
-// Runs tells whether there is a process in dir.
+// Runs reports whether a process is running in dir.
 func Runs(dir string) (bool, error) {
 	lock, err := os.Open(filepath.Join(dir, lockFile))
 	if errors.Is(err, os.ErrNotExist) {
@@ -126,13 +126,13 @@ func Runs(dir string) (bool, error) {
 	if err = locked(lock); errors.Is(err, ErrRuns) {
 		return true, nil
 	}
-	if err == nil { // closing does not give it back while a process is being started somewhere: that has all files until its program begins
+	if err == nil { // closing is not enough: a concurrently forked child shares all descriptors until it calls exec
 		err = os.NewSyscallError("flock", unix.Flock(int(lock.Fd()), unix.LOCK_UN))
 	}
 	return false, err
 }
 
-// ErrRuns says that a directory has its process.
+// ErrRuns means that a process is already running in the directory.
 var ErrRuns = errors.New("a process is already running in that directory")
 
 func locked(f *os.File) error {
@@ -143,7 +143,7 @@ func locked(f *os.File) error {
 	return os.NewSyscallError("flock", err)
 }
 
-// open has the runtime wait for a process as for a connection, without a thread.
+// open registers a process with the runtime's poller, so that waiting needs no thread.
 func open(pid int) (*os.File, error) {
 	fd, err := unix.PidfdOpen(pid, 0)
 	if err != nil {
@@ -156,7 +156,7 @@ func open(pid int) (*os.File, error) {
 	return os.NewFile(uintptr(fd), "process "+strconv.Itoa(pid)), nil
 }
 
-// wait returns when the process is gone.
+// wait returns when the process has exited.
 func (p *Process) wait() {
 	defer p.watch.Close()
 	raw, err := p.watch.SyscallConn()
@@ -166,15 +166,15 @@ func (p *Process) wait() {
 			return n > 0 || err != nil && !errors.Is(err, unix.EINTR)
 		})
 	}
-	for err != nil && unix.Kill(p.PID, 0) == nil { // the system does not let us wait
+	for err != nil && unix.Kill(p.PID, 0) == nil { // waiting is not supported
 		time.Sleep(100 * time.Millisecond)
 	}
 }
 
-// Ended is closed when the process is gone, for certain.
+// Ended is closed when the process has certainly exited.
 func (p *Process) Ended() <-chan struct{} { return p.ended }
 
-// Alive tells that the process was there a moment ago.
+// Alive reports whether the process is running, as far as is known.
 func (p *Process) Alive() bool {
 	if p == nil {
 		return false
@@ -187,41 +187,41 @@ func (p *Process) Alive() bool {
 	}
 }
 
-// How tells how an ended process ended.
+// How describes how the process exited.
 func (p *Process) How() string {
 	<-p.ended
 	return p.how
 }
 
-// Kill ends the process at once and returns when it is gone.
+// Kill sends SIGKILL and waits for the exit.
 func (p *Process) Kill() { p.end(unix.SIGKILL, time.Minute) }
 
-// Stop asks the process to end in order, and kills it if it has not after patience.
-func (p *Process) Stop(patience time.Duration) { p.end(unix.SIGTERM, patience) }
+// Stop requests a clean exit, and kills the process after the timeout.
+func (p *Process) Stop(timeout time.Duration) { p.end(unix.SIGTERM, timeout) }
 
-// Terminate asks the process to shut down, and reports whether it has within patience. It is never killed: it may be
-// saving the only copy of its data.
-func (p *Process) Terminate(patience time.Duration) bool {
+// Terminate requests a clean exit, and reports whether it happened within the timeout. The process is never killed: it
+// may be saving the only copy of its data.
+func (p *Process) Terminate(timeout time.Duration) bool {
 	p.signal(unix.SIGTERM)
 	select {
 	case <-p.ended:
 		return true
-	case <-time.After(patience):
+	case <-time.After(timeout):
 		return false
 	}
 }
 
-func (p *Process) end(signal unix.Signal, patience time.Duration) {
-	for ; p.Alive(); signal, patience = unix.SIGKILL, time.Minute {
+func (p *Process) end(signal unix.Signal, timeout time.Duration) {
+	for ; p.Alive(); signal, timeout = unix.SIGKILL, time.Minute {
 		p.signal(signal)
 		select {
 		case <-p.ended:
-		case <-time.After(patience):
+		case <-time.After(timeout):
 		}
 	}
 }
 
-// Shutdown asks the process to exit in order, and does not wait.
+// Shutdown requests a clean exit without waiting.
 func (p *Process) Shutdown() bool {
 	p.signal(unix.SIGTERM)
 	return true
@@ -230,16 +230,16 @@ func (p *Process) Shutdown() bool {
 // Reload asks the process to read its settings again.
 func (p *Process) Reload() { p.signal(unix.SIGHUP) }
 
-// signal goes to this very process: its number may be another's by now.
+// signal sends a signal to this process, even if its PID has been reused.
 func (p *Process) signal(s unix.Signal) {
 	raw, err := p.watch.SyscallConn()
 	if err != nil {
-		return // it has ended
+		return // it has exited
 	}
 	_ = raw.Control(func(fd uintptr) { _ = unix.PidfdSendSignal(int(fd), s, nil, 0) })
 }
 
-// environment leaves out the settings of the service itself, and what its supervisor told it.
+// environment omits the service's own settings, and the variables from its supervisor.
 func environment() (list []string) {
 	for _, name := range []string{"PATH", "HOME", "TMPDIR", "TZ", "GOMAXPROCS"} {
 		if value, is := os.LookupEnv(name); is {
@@ -249,8 +249,8 @@ func environment() (list []string) {
 	return list
 }
 
-// lastWords is the end of what a process said outside of its log.
-func lastWords(dir string) string {
+// outputTail returns the end of a process's output outside its log.
+func outputTail(dir string) string {
 	text, _ := os.ReadFile(filepath.Join(dir, outputFile))
 	return strings.TrimSpace(string(text[max(0, len(text)-500):]))
 }

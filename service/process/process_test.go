@@ -1,6 +1,6 @@
 //go:build linux
 
-// Processes that are started, lost, found again and ended.
+// Starting, finding and stopping processes.
 
 package process
 
@@ -15,7 +15,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// program writes a script that does what servers do at their start: it says in pid who it is. It does so without a process of its own, which could outlive the script and hold its lock.
+// program writes a script that writes its PID file like a server. It starts no child, which could outlive it and hold
+// its lock.
 func program(t *testing.T, then string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "program")

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// Schedule tells which minutes are meant.
+// Schedule selects the minutes in which an action runs.
 type Schedule struct {
 	zone  *time.Location
 	once  time.Time
@@ -45,7 +45,7 @@ func ParseSchedule(text string, zone *time.Location, begun time.Time) (*Schedule
 	return s, nil
 }
 
-// Due tells whether it is time in the minute that begins at a moment.
+// Due reports whether the schedule fires in the minute that starts at a time.
 func (s *Schedule) Due(minute time.Time) bool {
 	switch {
 	case !s.once.IsZero():
@@ -59,7 +59,7 @@ func (s *Schedule) Due(minute time.Time) bool {
 		s.cron[2].hasDay(t) && s.cron[4].hasWeekday(int(t.Weekday())+1, day, daysOf(t))
 }
 
-// Last gives the latest due minute after one moment and not after another; zero: there is none.
+// Last returns the latest due minute in a range that excludes its start, or the zero time.
 func (s *Schedule) Last(after, until time.Time) time.Time {
 	for minute := until.Truncate(time.Minute); minute.After(after); minute = minute.Add(-time.Minute) {
 		if s.Due(minute) {
@@ -81,7 +81,7 @@ func parseRate(text string) (time.Duration, error) {
 
 func daysOf(t time.Time) int { return time.Date(t.Year(), t.Month()+1, 0, 0, 0, 0, 0, time.UTC).Day() }
 
-// part is one of what stands between the commas of a field: numbers from, to, and in steps of so many. mark is the letter that gives them another meaning.
+// part is a comma-separated element of a cron field: a range with a step, optionally modified by mark.
 type part struct {
 	from, to, step int
 	mark           byte // L: the last one; W: the working day next to it; #: the to-th such weekday of the month

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 	"time"
-	_ "time/tzdata" // machines that test may have none
+	_ "time/tzdata" // the test machine may lack time zone data
 )
 
 // TestSchedules finds the times of a schedule that follow 2026-01-30 12:00, a Friday.

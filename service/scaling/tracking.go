@@ -1,5 +1,5 @@
-// Package scaling decides how many nodes a cache should have: by a metric that is to stay near a target (tracking.go), and by the clock (schedule.go).
-// It measures nothing and changes nothing; all functions are pure.
+// Package scaling decides how many nodes a cache should have, by target tracking (tracking.go) and by schedules
+// (schedule.go). All functions are pure.
 package scaling
 
 import (
@@ -9,13 +9,13 @@ import (
 	"time"
 )
 
-// Two rules keep it from swinging to and fro. Nodes are added soon and removed late; and none is removed unless those that stay would have some room
-// below the target, even at the highest load of the last while.
+// Two rules prevent flapping. Scale-out is quick and scale-in is slow. No node is removed unless the remaining ones
+// would stay below the target with some headroom, even at the recent peak load.
 const (
-	outMinutes = 3   // above the target, until nodes come
-	inMinutes  = 15  // below it, until some go
-	inEnough   = 12  // of those have to be known
-	room       = 0.9 // of the target is as much as is asked of those that stay
+	outMinutes = 3   // above the target before a scale-out
+	inMinutes  = 15  // below it before a scale-in
+	inEnough   = 12  // of those minutes must have data
+	room       = 0.9 // the share of the target that the remaining nodes may reach
 
 	// Kept is how far back values can matter.
 	Kept = inMinutes * time.Minute
@@ -27,7 +27,7 @@ type Value struct {
 	V  float64
 }
 
-// Tracking is a policy: the metric, which falls as nodes come, is to stay near the target.
+// Tracking is a target tracking policy, for a metric that decreases as nodes are added.
 type Tracking struct {
 	Metric                  string
 	Target                  float64
@@ -35,20 +35,20 @@ type Tracking struct {
 	OnlyOut                 bool // it never removes nodes
 }
 
-// Size is a cache as it is.
+// Size is the current capacity of a cache, and its limits.
 type Size struct {
 	Nodes, Min, Max int
-	Since           time.Time // all of these nodes serve
-	LastOut, LastIn time.Time // when nodes came and went by a policy
+	Since           time.Time // all nodes have been in service since then
+	LastOut, LastIn time.Time // the last scale-out and scale-in by a policy
 }
 
-// Decision is how many nodes there should be. Without a change it has no reason.
+// Decision is the desired number of nodes. Reason is empty if that is unchanged.
 type Decision struct {
 	Nodes  int
 	Reason string
 }
 
-// Decide looks at the bounds first, then at all policies: nodes come if one of them wants it, and go if none objects.
+// Decide applies the limits first and then the policies. It scales out if any policy wants to, and in if none objects.
 func Decide(now time.Time, s Size, policies []Tracking, values [][]Value) Decision {
 	switch {
 	case s.Nodes < s.Min:
@@ -97,7 +97,7 @@ func (p Tracking) decide(now time.Time, s Size, values []Value) Decision {
 	return Decision{Nodes: s.Nodes}
 }
 
-// needed is how many nodes have no more than a share each of the load that now gives the metric its value.
+// needed returns the number of nodes at which the current load would give the metric a target value.
 func (p Tracking) needed(nodes int, value, share float64) int {
 	return int(min(math.Ceil(float64(nodes)*value/share), 1e6))
 }

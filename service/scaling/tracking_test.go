@@ -12,7 +12,7 @@ import (
 
 var noon = time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
 
-// minutes gives values for the minutes until noon.
+// minutes returns values for the minutes until noon.
 func minutes(values ...float64) (list []Value) {
 	for i, v := range values {
 		list = append(list, Value{noon.Add(time.Duration(i-len(values)) * time.Minute), v})
@@ -71,14 +71,15 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-// simulation is a cache whose clients have a course of their own.
+// simulation is a cache under a load curve.
 type simulation struct {
 	load  func(minute int, by *rand.Rand) float64 // in percent of what one node can do
 	after int                                     // minutes until a change is done
 }
 
-// run gives what becomes of days under a policy with a target of 60 %: how often nodes came and went, the highest use of the nodes, the most minutes in a row above the target,
-// how often there were as many nodes as before a change within the hour, and how many nodes there were in the mean, against as many as would have done each minute.
+// run simulates days under a policy with a target of 60 %. It returns the number of scaling events, the peak
+// utilization, the longest time above the target, the number of changes reversed within an hour, and the mean capacity
+// relative to the minimum needed.
 func (s simulation) run(days int) (changes int, most float64, behind, regrets int, nodes, ideal float64) {
 	by := rand.New(rand.NewPCG(1, 2))
 	size, policy := Size{Nodes: 3, Min: 1, Max: 20, Since: noon}, Tracking{Metric: "load", Target: 60, OutCooldown: 5 * time.Minute, InCooldown: 5 * time.Minute}
@@ -118,7 +119,7 @@ func (s simulation) run(days int) (changes int, most float64, behind, regrets in
 	return changes, most, behind, regrets, nodes / minutes, ideal / minutes
 }
 
-// flat is the same at all times, but for chance.
+// flat is a constant load with noise.
 func flat(_ int, by *rand.Rand) float64 { return 235 * (0.9 + 0.2*by.Float64()) }
 
 // day goes from 60 at midnight to 600 at noon, and is never the same twice.
@@ -127,7 +128,7 @@ func day(minute int, by *rand.Rand) float64 {
 	return (330 - 270*math.Cos(at)) * (0.9 + 0.2*by.Float64())
 }
 
-// TestSimulation is what the manual shows: days of different kinds, and that scaling neither swings to and fro nor comes late.
+// TestSimulation produces the manual's table, and checks that scaling neither flaps nor lags under several load curves.
 func TestSimulation(t *testing.T) {
 	manual, err := os.ReadFile("../../docs/service-monitoring.md")
 	if err != nil {

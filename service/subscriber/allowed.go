@@ -1,6 +1,8 @@
-// Package subscriber brings what is published to those who subscribe: web hooks, and mail by way of a relay. It calls nobody whom the operator has not allowed by name (this file).
+// Package subscriber delivers messages to webhooks, and by mail through a relay. It contacts only endpoints that the
+// operator has allowed (this file).
 //
-// A message is tried a few times, with longer and longer pauses (sender.go), at a web address (web.go) or a relay (mail.go). Its body is the one that SNS sends (message.go).
+// Deliveries are retried with backoff (sender.go), over HTTP (web.go) or SMTP (mail.go). The body has the format of SNS
+// (message.go).
 package subscriber
 
 import (
@@ -16,7 +18,7 @@ import (
 	"github.com/cachesrv/cachesrv/config/bom"
 )
 
-// Allowed is who may be told.
+// Allowed is the operator's allow list of endpoints.
 type Allowed struct {
 	web  []*url.URL
 	mail map[string]relay // by the address that the mail is for
@@ -33,7 +35,8 @@ type relay struct {
 //	https://hooks.example.com/cachesrv
 //	ops@example.com smtp://relay.example.com:25 cachesrv@example.com
 //
-// The first allows an address and all below it. The second allows to send mail to one address by a relay, from another address. Without the file nobody is allowed.
+// The first allows an address and all below it. The second allows to send mail to one address by a relay, from another
+// address. Without the file nobody is allowed.
 func Read(file string) (*Allowed, error) {
 	all := &Allowed{mail: map[string]relay{}}
 	lines, err := bom.ReadLines(file)
@@ -51,7 +54,7 @@ func Read(file string) (*Allowed, error) {
 	return all, nil
 }
 
-// add takes the words of a line. Its errors have no addresses, which may have a password.
+// add parses the fields of a line. Its errors omit the addresses, which may contain a password.
 func (a *Allowed) add(words []string) error {
 	at, err := url.Parse(words[0])
 	switch {
@@ -74,10 +77,10 @@ func isMail(text string) bool {
 	return err == nil && a.Address == text
 }
 
-// Endpoint is where a subscriber is, in SNS's words.
+// Endpoint is the protocol and address of a subscriber.
 type Endpoint struct{ Protocol, Address string }
 
-// Check gives the reason why nothing is sent to an endpoint, nil if it is allowed.
+// Check returns an error unless an endpoint is allowed.
 func (a *Allowed) Check(e Endpoint) error {
 	switch e.Protocol {
 	case "http", "https":
@@ -108,7 +111,7 @@ func hostOf(u *url.URL) string {
 	return net.JoinHostPort(strings.ToLower(u.Hostname()), port)
 }
 
-// below tells whether a path is another one or lies below it.
+// below reports whether a path equals another one or is below it.
 func below(at, top string) bool {
 	at, top = path.Clean("/"+at), strings.TrimSuffix(path.Clean("/"+top), "/")
 	return at == top || strings.HasPrefix(at, top+"/")

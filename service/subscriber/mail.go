@@ -19,7 +19,7 @@ import (
 	"time"
 )
 
-// post gives a letter to the relay. The address has been checked.
+// post submits a mail to the relay. The address has been checked.
 func (a *Allowed) post(ctx context.Context, to Endpoint, m *Message, body []byte) error {
 	by := a.mail[strings.ToLower(to.Address)]
 	if to.Protocol == "email" {
@@ -43,7 +43,7 @@ func letter(from, to string, m *Message, body []byte) []byte {
 	}
 	b.WriteString("\r\n")
 	w := quotedprintable.NewWriter(&b)
-	_, _ = w.Write(body) // a buffer takes everything
+	_, _ = w.Write(body) // writes to a buffer cannot fail
 	_ = w.Close()
 	return b.Bytes()
 }
@@ -57,7 +57,7 @@ func (r relay) send(ctx context.Context, to string, text []byte) error {
 	}
 	defer conn.Close()
 	if end, is := ctx.Deadline(); is {
-		_ = conn.SetDeadline(end) // an error comes again with the first word
+		_ = conn.SetDeadline(end) // an error recurs with the first command
 	}
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
 	defer stop()
@@ -74,7 +74,9 @@ func (r relay) send(ctx context.Context, to string, text []byte) error {
 		}
 	}
 	if offered, _ := c.Extension("STARTTLS"); offered && r.at.Scheme == "smtp" {
-		secure.InsecureSkipVerify = r.at.User == nil // as relays do among each other: many have a certificate that nobody knows, and without a password nothing is at stake but what would go in plain text
+		// Opportunistic TLS, as between relays: many have an untrusted certificate, and without a password the
+		// alternative is plaintext.
+		secure.InsecureSkipVerify = r.at.User == nil
 		if err := c.StartTLS(secure); err != nil {
 			return err
 		}
@@ -98,6 +100,6 @@ func (r relay) send(ctx context.Context, to string, text []byte) error {
 	if err := w.Close(); err != nil {
 		return err
 	}
-	_ = c.Quit() // the relay has the letter already
+	_ = c.Quit() // the relay has accepted the mail
 	return nil
 }

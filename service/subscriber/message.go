@@ -14,24 +14,24 @@ import (
 	"time"
 )
 
-// Message is what a topic has for one of its subscribers.
+// Message is a notification for one subscriber.
 type Message struct {
 	ID, Topic, Subscription string
 	Subject, Text           string
 	Attributes              map[string]Attribute
 	At                      time.Time
 	Raw                     bool   // the text alone is sent
-	Leave                   string // the page on which one unsubscribes
+	Leave                   string // the URL for unsubscribing
 	Version                 string // of the signature: "1" or "2"
 }
 
-// Attribute is a word that goes with a message.
+// Attribute is a message attribute.
 type Attribute struct{ Type, Value string }
 
-// Signer signs messages, so that subscribers can tell where they are from.
+// Signer signs messages, so that subscribers can verify their origin.
 type Signer struct {
 	Key         *rsa.PrivateKey
-	Certificate string // where it is found
+	Certificate string // its URL
 }
 
 // body is the JSON of a notification.

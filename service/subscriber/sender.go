@@ -1,4 +1,4 @@
-// Sender: tries to bring messages to their subscribers.
+// Sender: delivers messages with retries.
 
 package subscriber
 
@@ -13,20 +13,20 @@ import (
 	"github.com/cachesrv/cachesrv/engine"
 )
 
-// patience is how long one attempt may take.
-const patience = 15 * time.Second
+// timeout limits one attempt.
+const timeout = 15 * time.Second
 
-// waitingMost bounds how many messages there are on their way. What comes beyond is refused.
-const waitingMost = 1000
+// maxPending limits the messages in flight. Further ones are rejected.
+const maxPending = 1000
 
-// Sender sends each message in a goroutine of its own, so that nobody waits for another's address.
+// Sender sends each message in its own goroutine, so that a slow endpoint delays no other.
 type Sender struct {
 	Signer  func() (*Signer, error)
-	Allowed func() (*Allowed, error) // asked before each attempt: what is no longer allowed is no longer sent
+	Allowed func() (*Allowed, error) // called before each attempt, so that a revoked endpoint is not contacted
 	Log     hclog.Logger
-	Pauses  []time.Duration // between attempts; there is one more of these
+	Pauses  []time.Duration // the delays between attempts
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	waiting int
 	closed  bool
 	stop    context.CancelFunc
@@ -37,19 +37,19 @@ type Sender struct {
 // DefaultPauses make four attempts within three minutes.
 var DefaultPauses = []time.Duration{5 * time.Second, 30 * time.Second, 2 * time.Minute}
 
-// refusedError is an answer that another attempt would only get again.
+// refusedError is a permanent failure, which is not retried.
 type refusedError struct{ error }
 
 var errTooMany = errors.New("too many messages are queued")
 
-// Send begins to bring a message to an endpoint. What becomes of it is in the log.
+// Send starts delivering a message to an endpoint. The outcome is logged.
 func (s *Sender) Send(to Endpoint, m Message) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.ctx == nil {
 		s.ctx, s.stop = context.WithCancel(context.Background())
 	}
-	if s.closed || s.waiting == waitingMost {
+	if s.closed || s.waiting == maxPending {
 		return errTooMany
 	}
 	s.waiting++
@@ -95,7 +95,7 @@ func (s *Sender) try(to Endpoint, m *Message) error {
 	if err := allowed.Check(to); err != nil {
 		return &refusedError{err}
 	}
-	ctx, cancel := context.WithTimeout(s.ctx, patience)
+	ctx, cancel := context.WithTimeout(s.ctx, timeout)
 	defer cancel()
 	signer, err := s.Signer()
 	if err != nil {
@@ -111,7 +111,7 @@ func (s *Sender) try(to Endpoint, m *Message) error {
 	return allowed.post(ctx, to, m, body)
 }
 
-// Close ends all attempts, and returns when none is left.
+// Close cancels all deliveries and waits for them.
 func (s *Sender) Close() {
 	s.mu.Lock()
 	s.closed = true

@@ -25,7 +25,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine"
 )
 
-// allow writes the operator's file and gives what reads it.
+// allow writes the operator's file and returns a function that reads it.
 func allow(t *testing.T, lines ...string) func() (*Allowed, error) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "subscribers")
@@ -80,7 +80,7 @@ var aKey = sync.OnceValues(func() (*Signer, error) {
 	return &Signer{key, "http://here/messages.pem"}, err
 })
 
-// hook is a web address that answers as it is told, and keeps what it got.
+// hook is a webhook with scripted statuses that records its requests.
 type hook struct {
 	*httptest.Server
 	mu       sync.Mutex
@@ -106,7 +106,7 @@ func newHook(t *testing.T, statuses ...int) *hook {
 	return h
 }
 
-// sent sends a message, waits until nothing is left to be tried, and tells what has come.
+// sent sends a message, waits for all attempts, and returns what has arrived.
 func sent(t *testing.T, h *hook, m Message, allowed ...string) []string {
 	t.Helper()
 	if len(allowed) == 0 {
@@ -154,7 +154,7 @@ func TestAttemptsAreBounded(t *testing.T) {
 		answers []int
 		calls   int
 	}{
-		{[]int{503, 429}, 3}, {[]int{500, 500, 500, 500}, 3}, {[]int{404}, 1}, {[]int{302}, 1}, // a redirect leads nowhere
+		{[]int{503, 429}, 3}, {[]int{500, 500, 500, 500}, 3}, {[]int{404}, 1}, {[]int{302}, 1}, // redirects are not followed
 	} {
 		if got := sent(t, newHook(t, c.answers...), Message{Version: "1"}); len(got) != c.calls {
 			t.Errorf("%v: %d calls, want %d", c.answers, len(got), c.calls)
@@ -165,7 +165,7 @@ func TestAttemptsAreBounded(t *testing.T) {
 	}
 }
 
-// relayFor takes one letter and gives it.
+// relayFor accepts one mail and returns it.
 func relayFor(t *testing.T, refuse bool) (at string, letter <-chan string) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

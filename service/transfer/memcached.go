@@ -18,7 +18,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
-// memcached is a connection to which strings go.
+// memcached is a connection to a Memcached target.
 type memcached struct {
 	conn  net.Conn
 	in    *bufio.Reader
@@ -30,26 +30,27 @@ func newMemcached(conn net.Conn) *memcached {
 	return &memcached{conn: conn, in: bufio.NewReader(conn)}
 }
 
-func (m *memcached) say(request string) {
+func (m *memcached) queue(request string) {
 	m.out = append(m.out, request...)
 	m.asked++
 }
 
-// set stores a string that is to go at a moment in Unix ms; none: it is not above 0. Memcached knows whole seconds, so it may stay for one more.
+// set stores a string that expires at a time in Unix ms, or never if that is not positive. Memcached has whole seconds,
+// so it may live up to one second longer.
 func (m *memcached) set(name, value string, at int64) {
 	m.out = fmt.Appendf(m.out, "set %s 0 %d %d\r\n", name, (max(at, 0)+999)/1000, len(value))
 	m.out = append(m.out, value...)
-	m.say("\r\n")
+	m.queue("\r\n")
 }
 
-// hear sends what was said, and wants a good answer to each.
-func (m *memcached) hear() error {
+// exchange flushes the queued commands and checks that each has succeeded.
+func (m *memcached) exchange() error {
 	out, asked := m.out, m.asked
 	m.out, m.asked = m.out[:0], 0
 	if asked == 0 {
 		return nil
 	}
-	if err := m.conn.SetDeadline(time.Now().Add(patience)); err != nil {
+	if err := m.conn.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return err
 	}
 	if _, err := m.conn.Write(out); err != nil {
@@ -67,9 +68,9 @@ func (m *memcached) hear() error {
 	return nil
 }
 
-// complete tells whether everything that was stored is still there.
+// complete checks that no stored key has been evicted.
 func (m *memcached) complete() error {
-	if err := m.conn.SetDeadline(time.Now().Add(patience)); err != nil {
+	if err := m.conn.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return err
 	}
 	if _, err := io.WriteString(m.conn, "stats\r\n"); err != nil {
@@ -97,22 +98,22 @@ func (m *memcached) complete() error {
 // FromMemcached are the nodes of a memcached.
 type FromMemcached struct{ Nodes []Dial }
 
-// followed is a node whose items have come, and whose changes come from then on.
+// followed is a source node whose full sync is complete, and whose changes are being streamed.
 type followed struct {
 	dial Dial
 	conn *psync.Conn
-	at   uint64    // how much of its stream of changes has come
-	said time.Time // when it was last told that somebody listens
+	at   uint64    // the replication offset
+	said time.Time // when the last acknowledgement was sent
 	in   []byte
 }
 
-// follow takes all items of a node. do gets them as the words of engine/memcached's journal.
+// follow performs a full sync from a node, and passes the records of engine/memcached's journal to do.
 func follow(ctx context.Context, dial Dial, do func(words [][]byte) error) (*followed, func(), error) {
 	conn, end, err := open(ctx, dial)
 	if err != nil {
 		return nil, nil, err
 	}
-	f := &followed{dial: dial, conn: psync.New(conn, func() time.Duration { return patience }), said: time.Now()}
+	f := &followed{dial: dial, conn: psync.New(conn, func() time.Duration { return timeout }), said: time.Now()}
 	answer, err := f.conn.Greet(&psync.Hello{})
 	if err == nil && !answer.Full {
 		err = resp.ErrStrange
@@ -130,14 +131,14 @@ func follow(ctx context.Context, dial Dial, do func(words [][]byte) error) (*fol
 	return nil, nil, err
 }
 
-// catchUp gives do all changes that there are by now.
+// catchUp passes all changes up to the current offset to do.
 func (f *followed) catchUp(ctx context.Context, do func(words [][]byte) error) error {
 	conn, end, err := open(ctx, f.dial)
 	if err != nil {
 		return err
 	}
 	defer end()
-	reply, err := newRedis(conn).ask("INFO") // which a memcached answers to those who look after it
+	reply, err := newRedis(conn).ask("INFO") // Memcached nodes support this for the service
 	if err != nil {
 		return err
 	}
@@ -151,7 +152,7 @@ func (f *followed) catchUp(ctx context.Context, do func(words [][]byte) error) e
 	return f.read(f.conn, do, func() bool { return f.at >= newest })
 }
 
-// read gives do what comes until it is enough, or there is no more.
+// read passes incoming records to do until it has enough or the stream is idle.
 func (f *followed) read(from io.Reader, do func(words [][]byte) error, enough func() bool) error {
 	var list [8][]byte
 	buf := make([]byte, 64<<10)
@@ -181,7 +182,7 @@ func (f *followed) read(from io.Reader, do func(words [][]byte) error, enough fu
 	return nil
 }
 
-// listen keeps a node from giving up a replica that is silent.
+// listen sends an acknowledgement, so that the node does not time out the replica.
 func (f *followed) listen() error {
 	if time.Since(f.said) < time.Second {
 		return nil
@@ -214,7 +215,7 @@ func (f *FromMemcached) Survey(ctx context.Context) (*Findings, error) {
 	return found, nil
 }
 
-// Copy implements Source. Redis has no flags: they stay behind.
+// Copy implements Source. Flags are dropped, because Redis has none.
 func (f *FromMemcached) Copy(ctx context.Context, to Dial) error {
 	conn, end, err := open(ctx, to)
 	if err != nil {
@@ -243,16 +244,16 @@ func (f *FromMemcached) Copy(ctx context.Context, to Dial) error {
 	return t.complete()
 }
 
-// toRedis does in a redis what has become of items.
+// toRedis applies item changes to a Redis target.
 type toRedis struct {
 	out    *redis
 	nodes  []*followed
-	moment int64 // Unix ms at which all items of the node go; 0: none
-	last   bool  // all items are there
+	moment int64 // Unix ms at which all items of the node expire; 0 for never
+	last   bool  // the full sync is complete
 	bytes  int
 }
 
-// joined puts text before or behind a value that is there.
+// joined appends or prepends to an existing value.
 const joined = `local v = redis.call('GET', KEYS[1])
 if v then redis.call('SET', KEYS[1], ARGV[1] .. v .. ARGV[2], 'KEEPTTL') end`
 
@@ -266,22 +267,22 @@ func (t *toRedis) do(words [][]byte) error {
 		t.set(list[1], list[6], number(list[3]))
 	case word == "touch" && len(list) == 3:
 		if at := number(list[2]); at > 0 {
-			t.out.say("PEXPIREAT", list[1], list[2])
+			t.out.queue("PEXPIREAT", list[1], list[2])
 		} else {
-			t.out.say("PERSIST", list[1])
+			t.out.queue("PERSIST", list[1])
 		}
 	case (word == "delete" || word == "DEL") && len(list) == 2:
-		t.out.say("DEL", list[1])
+		t.out.queue("DEL", list[1])
 	case word == "append" && len(list) == 3:
-		t.out.say("EVAL", joined, "1", list[1], "", list[2])
+		t.out.queue("EVAL", joined, "1", list[1], "", list[2])
 	case word == "prepend" && len(list) == 3:
-		t.out.say("EVAL", joined, "1", list[1], list[2], "")
+		t.out.queue("EVAL", joined, "1", list[1], list[2], "")
 	case word == "flush_all" && len(list) == 2 && !t.last:
 		t.moment = number(list[1])
 	case word == "flush_all":
 		return ErrFlushed
 	}
-	if t.bytes += len(words[len(words)-1]); t.out.asked < scanned && t.bytes < mostBytes {
+	if t.bytes += len(words[len(words)-1]); t.out.asked < scanned && t.bytes < maxBytes {
 		return nil
 	}
 	return t.send()
@@ -297,16 +298,16 @@ func (t *toRedis) set(name, value string, at int64) {
 		at = t.moment
 	}
 	if at > 0 {
-		t.out.say("SET", name, value, "PXAT", strconv.FormatInt(at, 10))
+		t.out.queue("SET", name, value, "PXAT", strconv.FormatInt(at, 10))
 	} else {
-		t.out.say("SET", name, value)
+		t.out.queue("SET", name, value)
 	}
 }
 
-// send has the redis do what was said, and the nodes know that somebody still listens.
+// send flushes the queued commands to Redis, and keeps the source connections alive.
 func (t *toRedis) send() error {
 	t.bytes = 0
-	replies, err := t.out.hear()
+	replies, err := t.out.exchange()
 	if err != nil {
 		return err
 	}
@@ -326,7 +327,7 @@ func (t *toRedis) send() error {
 	return nil
 }
 
-// complete tells whether everything that was stored is still there.
+// complete checks that no stored key has been evicted.
 func (t *toRedis) complete() error {
 	if err := t.send(); err != nil {
 		return err

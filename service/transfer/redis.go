@@ -26,11 +26,11 @@ type FromRedis struct {
 const (
 	keyMax     = 250         // of memcached's names
 	itemHeader = 48 + 1 + 10 // what memcached counts for an item besides its name and value
-	scanned    = 1000        // keys at a time
-	together   = 64 << 10    // bytes of requests for values: a server may take no more while its answers wait
+	scanned    = 1000        // keys per SCAN
+	together   = 64 << 10    // bytes of pipelined requests: a server may stop reading while its replies are unread
 )
 
-// redis is a connection on which requests go out together.
+// redis is a pipelined connection.
 type redis struct {
 	conn  net.Conn
 	in    *bufio.Reader
@@ -40,17 +40,17 @@ type redis struct {
 
 func newRedis(conn net.Conn) *redis { return &redis{conn: conn, in: bufio.NewReader(conn)} }
 
-func (r *redis) say(words ...string) {
+func (r *redis) queue(words ...string) {
 	r.out = changelog.AppendText(r.out, words...)
 	r.asked++
 }
 
-// hear sends what was said, and gives a reply for each.
-func (r *redis) hear() ([]any, error) {
+// exchange flushes the queued commands and returns their replies.
+func (r *redis) exchange() ([]any, error) {
 	replies := make([]any, r.asked)
 	out := r.out
 	r.out, r.asked = r.out[:0], 0
-	if err := r.conn.SetDeadline(time.Now().Add(patience)); err != nil {
+	if err := r.conn.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return nil, err
 	}
 	if _, err := r.conn.Write(out); err != nil {
@@ -65,10 +65,10 @@ func (r *redis) hear() ([]any, error) {
 	return replies, nil
 }
 
-// ask does one request, whose reply must be no error.
+// ask sends one command, and fails on an error reply.
 func (r *redis) ask(words ...string) (any, error) {
-	r.say(words...)
-	replies, err := r.hear()
+	r.queue(words...)
+	replies, err := r.exchange()
 	if err != nil {
 		return nil, err
 	}
@@ -78,8 +78,8 @@ func (r *redis) ask(words ...string) (any, error) {
 	return replies[0], nil
 }
 
-// walk gives all names; one that is there from start to end for certain.
-func (r *redis) walk(f func(names []string) error) error {
+// scanKeys scans all keys. A key that exists throughout is always returned.
+func (r *redis) scanKeys(f func(names []string) error) error {
 	for cursor := "0"; ; {
 		reply, err := r.ask("SCAN", cursor, "COUNT", strconv.Itoa(scanned))
 		if err != nil {
@@ -118,20 +118,20 @@ type candidate struct {
 	size int
 }
 
-// sift gives those that can move; found gets the others, unless it is nil.
+// sift returns the keys that can be copied, and counts the others in found unless that is nil.
 func (f *FromRedis) sift(r *redis, names []string, found *Findings) (fit []candidate, err error) {
 	for _, name := range names {
-		r.say("TYPE", name)
-		r.say("STRLEN", name)
+		r.queue("TYPE", name)
+		r.queue("STRLEN", name)
 	}
-	replies, err := r.hear()
+	replies, err := r.exchange()
 	if err != nil {
 		return nil, err
 	}
 	for i, name := range names {
 		kind, _ := replies[2*i].(string)
 		size, _ := replies[2*i+1].(int64)
-		if kind == "none" { // it has gone since
+		if kind == "none" { // deleted meanwhile
 			continue
 		}
 		if reason := f.obstacle(name, kind, size); reason == "" {
@@ -158,7 +158,7 @@ func (f *FromRedis) obstacle(name, kind string, size int64) string {
 	return ""
 }
 
-// plain tells whether memcached takes a name.
+// plain reports whether a key is valid in Memcached.
 func plain(name string) bool {
 	return name != "" && len(name) <= keyMax && !strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r == 0x7f })
 }
@@ -181,7 +181,7 @@ func (f *FromRedis) Survey(ctx context.Context) (*Findings, error) {
 }
 
 func (f *FromRedis) count(r *redis, found *Findings) error {
-	err := r.walk(func(names []string) error {
+	err := r.scanKeys(func(names []string) error {
 		fit, err := f.sift(r, names, found)
 		for _, c := range fit {
 			found.Keys++
@@ -212,8 +212,8 @@ func (f *FromRedis) Copy(ctx context.Context, to Dial) error {
 	}
 	defer end()
 	out := newMemcached(conn)
-	out.say("flush_all\r\n")
-	if err := out.hear(); err != nil {
+	out.queue("flush_all\r\n")
+	if err := out.exchange(); err != nil {
 		return err
 	}
 	var shards []*watched
@@ -226,7 +226,7 @@ func (f *FromRedis) Copy(ctx context.Context, to Dial) error {
 		shards = append(shards, w)
 	}
 	for _, w := range shards {
-		if err := w.walk(func(names []string) error {
+		if err := w.scanKeys(func(names []string) error {
 			if err := f.move(w.redis, names, out); err != nil {
 				return err
 			}
@@ -236,9 +236,9 @@ func (f *FromRedis) Copy(ctx context.Context, to Dial) error {
 			return err
 		}
 	}
-	for range mostAgain {
+	for range maxCatchUpRounds {
 		select {
-		case <-time.After(quiet): // a change is told when the client that made it has had its turn
+		case <-time.After(quiet): // an invalidation is sent only after the writing client's batch
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -257,7 +257,7 @@ func (f *FromRedis) Copy(ctx context.Context, to Dial) error {
 	return out.complete()
 }
 
-// follow copies again what has changed since it was last called, and gives the number of keys.
+// follow copies the keys that have changed since the last call, and returns their number.
 func (f *FromRedis) follow(w *watched, out *memcached) (int, error) {
 	names, err := w.changes()
 	if err != nil || len(names) == 0 {
@@ -266,10 +266,10 @@ func (f *FromRedis) follow(w *watched, out *memcached) (int, error) {
 	for part := range slices.Chunk(names, scanned) {
 		for _, name := range part {
 			if plain(name) {
-				out.say("delete " + name + "\r\n")
+				out.queue("delete " + name + "\r\n")
 			}
 		}
-		if err := out.hear(); err != nil {
+		if err := out.exchange(); err != nil {
 			return 0, err
 		}
 		if err := f.move(w.redis, part, out); err != nil {
@@ -287,24 +287,24 @@ func (f *FromRedis) move(r *redis, names []string, out *memcached) error {
 	}
 	for len(fit) > 0 {
 		n, size := 0, 0
-		for n < len(fit) && (n == 0 || size+fit[n].size <= mostBytes && len(r.out) < together) {
-			r.say("GET", fit[n].name)
-			r.say("PEXPIRETIME", fit[n].name)
+		for n < len(fit) && (n == 0 || size+fit[n].size <= maxBytes && len(r.out) < together) {
+			r.queue("GET", fit[n].name)
+			r.queue("PEXPIRETIME", fit[n].name)
 			size += fit[n].size
 			n++
 		}
-		replies, err := r.hear()
+		replies, err := r.exchange()
 		if err != nil {
 			return err
 		}
 		for i, c := range fit[:n] {
 			value, is := replies[2*i].(string)
 			at, _ := replies[2*i+1].(int64)
-			if is && f.obstacle(c.name, "string", int64(len(value))) == "" { // else it has changed since, and comes again
+			if is && f.obstacle(c.name, "string", int64(len(value))) == "" { // otherwise it has changed, and is copied again
 				out.set(c.name, value, at)
 			}
 		}
-		if err := out.hear(); err != nil {
+		if err := out.exchange(); err != nil {
 			return err
 		}
 		fit = fit[n:]
@@ -312,7 +312,7 @@ func (f *FromRedis) move(r *redis, names []string, out *memcached) error {
 	return nil
 }
 
-// watched is a redis that tells on another connection which keys have changed, as it does for clients that keep copies.
+// watched is a Redis source that reports changed keys on a second connection, through client tracking.
 type watched struct {
 	*redis
 	told *redis
@@ -346,13 +346,13 @@ func watch(ctx context.Context, dial Dial) (*watched, func(), error) {
 	return w, both, nil
 }
 
-// changes gives the names of keys that were told since the last call.
+// changes returns the keys that were invalidated since the last call.
 func (w *watched) changes() ([]string, error) {
 	t := w.told
-	t.say("PING")
+	t.queue("PING")
 	out := t.out
 	t.out, t.asked = t.out[:0], 0
-	if err := t.conn.SetDeadline(time.Now().Add(patience)); err != nil {
+	if err := t.conn.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return nil, err
 	}
 	if _, err := t.conn.Write(out); err != nil {

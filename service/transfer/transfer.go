@@ -1,7 +1,7 @@
-// Package transfer copies strings from redis to memcached and back.
+// Package transfer copies strings between Redis and Memcached.
 //
-// A source is surveyed first: that counts what can move, and what stays behind for which reason. A copy ends when the target has had all that the source has; what clients change
-// there meanwhile goes the same way. The source is only read.
+// A survey first counts the keys that can be copied, and those that cannot, by reason. A copy ends when the target has
+// caught up with the source, including concurrent changes. The source is only read.
 package transfer
 
 import (
@@ -14,24 +14,24 @@ import (
 	"time"
 )
 
-// Dial makes a connection to a server, which is logged in.
+// Dial returns an authenticated connection to a server.
 type Dial func() (net.Conn, error)
 
 // Source is where strings come from.
 type Source interface {
 	Survey(ctx context.Context) (*Findings, error)
-	// Copy replaces all that the target has.
+	// Copy replaces the target's data.
 	Copy(ctx context.Context, to Dial) error
 }
 
 // Findings are what a survey has counted.
 type Findings struct {
-	Keys  int64 // that move
+	Keys  int64 // that can be copied
 	Bytes int64 // of their names and values
 	Left  []Left
 }
 
-// Left are keys for which there is the same reason to stay behind.
+// Left counts the keys that cannot be copied for one reason.
 type Left struct {
 	Reason  string
 	Keys    int64
@@ -41,15 +41,15 @@ type Left struct {
 var (
 	// ErrFull says that the target has begun to evict.
 	ErrFull = errors.New("the data does not fit into the new cache")
-	// ErrFlushed says that the source was emptied during the copy, which has to begin anew.
+	// ErrFlushed means that the source was flushed during the copy, which must start over.
 	ErrFlushed = errors.New("the source was flushed during the copy")
 )
 
 const (
-	patience  = 30 * time.Second // for an answer
-	mostBytes = 4 << 20          // of values under way
-	quiet     = 100 * time.Millisecond
-	mostAgain = 5 // rounds of looking for changes after everything is there: clients may never pause
+	timeout          = 30 * time.Second // for a reply
+	maxBytes         = 4 << 20          // of values in flight
+	quiet            = 100 * time.Millisecond
+	maxCatchUpRounds = 5 // catch-up rounds after the initial copy: clients may never pause
 )
 
 func (f *Findings) leave(reason, key string, keys int64) {
@@ -61,7 +61,7 @@ func (f *Findings) leave(reason, key string, keys int64) {
 	f.Left[i].Keys += keys
 }
 
-// String tells it in a sentence.
+// String summarizes the findings in a sentence.
 func (f *Findings) String() string {
 	if len(f.Left) == 0 {
 		return fmt.Sprintf("keys that can be copied: all %d", f.Keys)

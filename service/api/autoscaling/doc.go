@@ -1,2 +1,2 @@
-// Package autoscaling has the actions of Application Auto Scaling's API, with the Go types of what they take and give. All of it is generated; package api serves it.
+// Package autoscaling has the generated actions and types of the Application Auto Scaling API. Package api serves them.
 package autoscaling

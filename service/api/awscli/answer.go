@@ -1,4 +1,4 @@
-// Answers: XML to a tree of maps, lists and scalars, which the types of the output give its shape.
+// Decoding XML responses into trees of maps, lists and scalars, guided by the output types.
 
 package awscli
 
@@ -18,14 +18,14 @@ import (
 	"github.com/cachesrv/cachesrv/service/api"
 )
 
-// answer is a tree of map[string]any, []any, string, float64, fraction, bool and nil. Maps forget the order of their members, in which they are printed,
-// so it is kept beside them, by the map's address.
+// answer is a tree of map[string]any, []any, string, float64, fraction, bool and nil. The order of each map's members,
+// which printing needs, is kept separately by the map's address.
 type answer struct {
 	value any
 	order map[uintptr]members
 }
 
-// members are the names in a map. It is kept with them, so that no later map gets its address.
+// members are the ordered keys of a map. The map is referenced too, so that its address is not reused.
 type members struct {
 	of    map[string]any
 	names []string
@@ -40,12 +40,12 @@ type fraction float64
 
 func newAnswer() *answer { return &answer{value: map[string]any{}, order: map[uintptr]members{}} }
 
-// adopt takes over the order of another answer's maps.
+// adopt copies the member order of another response's maps.
 func (a *answer) adopt(other *answer) {
 	maps.Copy(a.order, other.order)
 }
 
-// element is a piece of XML.
+// element is an XML element.
 type element struct {
 	name     string
 	text     strings.Builder
@@ -99,7 +99,7 @@ func parseXML(text []byte) (*element, error) {
 	return root.children[0], nil
 }
 
-// readAnswer gives the tree of an action's answer, or the error that it is.
+// readAnswer returns the tree of a response, or the error that it contains.
 func readAnswer(a *api.Action, status int, text []byte) (*answer, error) {
 	root, err := parseXML(text)
 	if status != http.StatusOK {

@@ -8,7 +8,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/api"
 )
 
-// TestOrderOfLaterMaps: a map that is made after pages have been read does not get the order of one of theirs.
+// TestOrderOfLaterMaps: a map that is allocated after pagination does not inherit the member order of a discarded one.
 func TestOrderOfLaterMaps(t *testing.T) {
 	whole := newAnswer()
 	for range 1000 {

@@ -1,4 +1,4 @@
-// Command lines: which service, which action, and its options.
+// Parsing the command line: service, action and options.
 
 package awscli
 
@@ -13,7 +13,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/api"
 )
 
-// command is a command line that was understood.
+// command is a parsed command line.
 type command struct {
 	service *service
 	action  *api.Action
@@ -35,11 +35,11 @@ type command struct {
 	endpoint, region, profile, output, query, authority string
 }
 
-// general is an option that every command has.
+// general is a global option.
 type general struct {
 	name string
-	set  func(c *command, value string) error // for one that takes a word
-	flag func(c *command)                     // for one that stands alone
+	set  func(c *command, value string) error // for an option with a value
+	flag func(c *command)                     // for a boolean option
 }
 
 func text(at func(*command) *string) func(*command, string) error {
@@ -77,13 +77,13 @@ var generals = []general{
 	{name: "no-paginate", flag: func(c *command) { c.noPaginate = true }},
 	{name: "no-sign-request", flag: func(c *command) { c.noSign = true }},
 	{name: "no-verify-ssl", flag: func(c *command) { c.noVerify = true }},
-	// These change nothing here: there is neither a pager nor a prompt nor colour.
+	// These have no effect: there is no pager, prompt or color.
 	{name: "no-cli-pager", flag: ignored}, {name: "no-cli-auto-prompt", flag: ignored},
 	{name: "color", set: func(*command, string) error { return nil }},
 	{name: "cli-connect-timeout", set: func(*command, string) error { return nil }},
 }
 
-// parse takes a command line apart. General options may stand anywhere, the action's own behind its name.
+// parse parses a command line. Global options may appear anywhere, and an action's options after its name.
 func parse(args []string) (*command, error) {
 	c := &command{values: map[string]any{}, named: map[string]string{}, output: "json", timeout: time.Minute}
 	var words []string
@@ -116,7 +116,7 @@ func parse(args []string) (*command, error) {
 	return c, c.checkRequired()
 }
 
-// word takes a word that belongs to no option: the service, the action, a waiter's name, or help at the end.
+// word handles a positional argument: the service, the action, a waiter's name, or a final help.
 func (c *command) word(words []string) error {
 	last := words[len(words)-1]
 	switch {
@@ -142,7 +142,7 @@ func (c *command) word(words []string) error {
 	return nil
 }
 
-// option takes one option and its words off the front of args.
+// option consumes one option and its values from args.
 func (c *command) option(name string, args []string) ([]string, error) {
 	if name == "generate-cli-skeleton" {
 		c.skeleton = "input"
@@ -165,7 +165,7 @@ func (c *command) option(name string, args []string) ([]string, error) {
 	if c.action == nil {
 		return nil, usage("Unknown options: --%s (command options must follow the command name)", name)
 	}
-	if c.action.Absent { // the service will say so, whatever else is asked
+	if c.action.Absent { // the service reports that, regardless of the options
 		return args[valuesOf(args):], nil
 	}
 	for _, m := range api.MembersOf(c.action.In) {
@@ -179,7 +179,7 @@ func (c *command) option(name string, args []string) ([]string, error) {
 	return nil, usage("Unknown options: --%s%s", name, nearest(name, optionNames(c.action)))
 }
 
-// member reads the words that belong to an option of the action.
+// member parses the values of an action's option.
 func (c *command) member(m api.Member, name string, args []string) ([]string, error) {
 	c.named[m.Name] = name
 	if isSwitch(m) {
@@ -217,7 +217,8 @@ func isSwitch(m api.Member) bool {
 	return t.Kind() == reflect.Bool
 }
 
-// checkRequired names what is missing. The guide's commands have no description for a new group, so its name will do.
+// checkRequired reports missing options. The ElastiCache guide omits the description of a new group, so that defaults
+// to its name.
 func (c *command) checkRequired() error {
 	if id, ok := c.values["ReplicationGroupId"]; ok && c.action.Name == "CreateReplicationGroup" && c.values["ReplicationGroupDescription"] == nil {
 		c.values["ReplicationGroupDescription"] = id
@@ -240,7 +241,8 @@ var (
 	afterLow = regexp.MustCompile(`([a-z0-9])([A-Z])`)
 )
 
-// optionName makes the original's name for a member, an action or a waiter: PreferredCacheClusterAZs is preferred-cache-cluster-azs.
+// optionName returns the AWS CLI's name for a member, an action or a waiter: PreferredCacheClusterAZs is
+// preferred-cache-cluster-azs.
 func optionName(name string) string {
 	if other := renamed[name]; other != "" {
 		return other

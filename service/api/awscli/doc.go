@@ -1,9 +1,10 @@
-// Package awscli is `cachesrv aws`: it takes what the aws command takes for ElastiCache and the services beside it (services.go), and prints as that prints.
+// Package awscli implements `cachesrv aws`, which accepts the AWS CLI's commands for ElastiCache and related services
+// (services.go) and prints the same output.
 //
-// A command line becomes a [command] (arguments.go), whose options come from the same table of types that the server has. Their words
-// are read as text, JSON, files or shorthand (value.go, shorthand.go) and sent as a form (request.go). The answer becomes a tree of maps, lists
-// and scalars (answer.go), which --query looks through (query.go) and one of three printers writes (print.go, table.go).
+// A command line becomes a [command] (arguments.go), whose options come from the server's types. Their values are
+// parsed as text, JSON, files or shorthand (value.go, shorthand.go) and sent as a form (request.go). The response
+// becomes a tree (answer.go), which --query filters (query.go) and one of three printers writes (print.go, table.go).
 //
-// Two things are beyond the original: a command that begins something waits until it is done and tells how it goes (wait.go), and it asks the
-// service of this machine unless it is told of another.
+// It differs from the AWS CLI in two ways: a command that starts an operation waits for it and reports progress
+// (wait.go), and the default endpoint is the local service.
 package awscli

@@ -1,4 +1,4 @@
-// help: what there is, from the table of actions.
+// Help texts, generated from the table of actions.
 
 package awscli
 
@@ -51,7 +51,7 @@ func (c *command) printHelp(out io.Writer) error {
 	return err
 }
 
-// describe says what an option takes.
+// describe returns the syntax of an option's value.
 func describe(m api.Member) string {
 	t := m.Type
 	if t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice {

@@ -1,4 +1,4 @@
-// Access keys, in files as the aws command has them.
+// Access keys, from the same sources as in the AWS CLI.
 
 package awscli
 
@@ -14,8 +14,8 @@ import (
 	"github.com/cachesrv/cachesrv/service/api"
 )
 
-// findKey looks where the original does: in variables, unless a profile was asked for, then in the credentials file. Having none is no error: a service without keys
-// wants none.
+// findKey checks the environment, unless a profile is selected, and then the credentials file. A missing key is not an
+// error, because a service without keys needs none.
 func findKey(profile string, getenv func(string) string) (api.Key, error) {
 	if key := (api.Key{ID: getenv("AWS_ACCESS_KEY_ID"), Secret: getenv("AWS_SECRET_ACCESS_KEY"), Session: getenv("AWS_SESSION_TOKEN")}); profile == "" && key.ID != "" {
 		return key, nil

@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-// printer gives what writes the answer in the way that was asked for.
+// printer returns the printer for the selected output format.
 func (c *command) printer() (func(io.Writer, *answer) error, error) {
 	write := map[string]func(*bytes.Buffer, string, *answer){"json": writeJSON, "text": writeText, "table": writeTable}[c.output]
 	if write == nil {
@@ -47,7 +47,7 @@ func (a *answer) names(object map[string]any) []string {
 	return slices.Sorted(maps.Keys(object))
 }
 
-// writeJSON indents by four blanks. An action without a result prints nothing.
+// writeJSON indents by four spaces. An action without a result prints nothing.
 func writeJSON(b *bytes.Buffer, _ string, a *answer) {
 	if object, ok := a.value.(map[string]any); ok && len(object) == 0 {
 		return
@@ -92,7 +92,7 @@ func (a *answer) json(b *bytes.Buffer, value any, newline string) {
 	}
 }
 
-// opening stands before the i-th entry of what begins with a bracket.
+// opening returns the separator before the i-th entry of a list or object.
 func opening(i int, bracket string) string {
 	if i > 0 {
 		return ","
@@ -103,8 +103,8 @@ func opening(i int, bracket string) string {
 func quote(b *bytes.Buffer, text string) {
 	e := json.NewEncoder(b)
 	e.SetEscapeHTML(false)
-	_ = e.Encode(text)      // text always has a JSON form
-	b.Truncate(b.Len() - 1) // the newline behind it
+	_ = e.Encode(text)      // a string always encodes
+	b.Truncate(b.Len() - 1) // the trailing newline
 }
 
 // scalar writes a value as Python's str does.
@@ -134,8 +134,8 @@ func isScalar(value any) bool {
 	return true
 }
 
-// writeText prints a line for each structure: its scalars in the order of their names, with tabs between them. What is below it follows in lines of its own, which begin with
-// its name.
+// writeText prints a line per structure, with its scalars sorted by name and separated by tabs. Nested structures
+// follow on lines that start with their names.
 func writeText(b *bytes.Buffer, _ string, a *answer) {
 	object, _ := a.value.(map[string]any)
 	token, more := object["NextToken"].(string)
@@ -187,7 +187,7 @@ func textOfMap(b *bytes.Buffer, object map[string]any, name string, columns []st
 }
 
 func textOfList(b *bytes.Buffer, list []any, name string) {
-	columns := map[string]bool{} // of all structures in the list, so that their lines have the same
+	columns := map[string]bool{} // the union over the list, so that all lines have the same columns
 	var words []string
 	structures := false
 	for _, element := range list {

@@ -11,11 +11,11 @@ import (
 	"github.com/jmespath-community/go-jmespath/pkg/parsing"
 )
 
-// query is an expression, and the keys of the maps that it makes, as they were written.
+// query is an expression, with the keys of its multiselect hashes in source order.
 type query struct {
 	jmespath.JMESPath
 	keys   [][]string
-	counts bool // it does something with numbers
+	counts bool // it operates on numbers
 }
 
 func parseQuery(text string) (*query, error) {
@@ -59,7 +59,7 @@ func isText(n parsing.ASTNode) bool {
 	return is && n.NodeType == parsing.ASTLiteral
 }
 
-// apply puts what the expression finds in the answer's place.
+// apply replaces the response with the result of the expression.
 func (q *query) apply(a *answer) error {
 	if q.counts {
 		a.value = plainNumbers(a.value)
@@ -73,7 +73,7 @@ func (q *query) apply(a *answer) error {
 	return nil
 }
 
-// keepOrder finds the maps that the expression made, and remembers the order in which it names their members.
+// keepOrder records the member order of the maps that the expression has created.
 func (q *query) keepOrder(a *answer, value any) {
 	switch value := value.(type) {
 	case []any:
@@ -82,7 +82,7 @@ func (q *query) keepOrder(a *answer, value any) {
 		}
 	case map[string]any:
 		if _, known := a.order[reflect.ValueOf(value).Pointer()]; known {
-			return // a part of the answer
+			return // part of the original response
 		}
 		names := slices.Sorted(maps.Keys(value))
 		for _, keys := range q.keys {

@@ -1,4 +1,4 @@
-// Requests to the service, with their signatures, and its answers page by page.
+// Signing and sending requests, and following pagination.
 
 package awscli
 
@@ -27,7 +27,7 @@ import (
 // DefaultEndpoint is the service on this machine.
 const DefaultEndpoint = "http://127.0.0.1:4566"
 
-// maxAnswer bounds what an endpoint can make this program hold.
+// maxAnswer limits the size of a response.
 const maxAnswer = 64 << 20
 
 type client struct {
@@ -38,7 +38,8 @@ type client struct {
 	key      api.Key // without an ID requests are not signed
 }
 
-// newClient takes the endpoint from the option, then from the variables that name one for the original, else it is this machine's.
+// newClient takes the endpoint from the option, then from the AWS CLI's environment variables, and defaults to the
+// local service.
 func newClient(cmd *command, getenv func(string) string) (*client, error) {
 	c := &client{
 		endpoint: cmp.Or(cmd.endpoint, getenv(cmd.service.variable()), getenv("AWS_ENDPOINT_URL"), DefaultEndpoint),
@@ -66,14 +67,15 @@ func newClient(cmd *command, getenv func(string) string) (*client, error) {
 		}
 	}
 	c.http = &http.Client{
-		Timeout:       cmd.timeout,
-		Transport:     &http.Transport{TLSClientConfig: secure, Proxy: http.ProxyFromEnvironment, IdleConnTimeout: time.Minute},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, // the endpoint is where the user said
+		Timeout:   cmd.timeout,
+		Transport: &http.Transport{TLSClientConfig: secure, Proxy: http.ProxyFromEnvironment, IdleConnTimeout: time.Minute},
+		// Never leave the configured endpoint.
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	return c, nil
 }
 
-// call asks once.
+// call sends one request.
 func (c *client) call(ctx context.Context, a *api.Action, form url.Values) (*answer, error) {
 	body := form.Encode()
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, c.endpoint, strings.NewReader(body))
@@ -100,7 +102,7 @@ func (c *client) call(ctx context.Context, a *api.Action, form url.Values) (*ans
 	return readAnswer(a, response.StatusCode, text)
 }
 
-// token is where a list was cut: behind so many entries of the page that a marker begins.
+// token is a position in a paginated list: a page's marker, and an offset within that page.
 type token struct {
 	marker *string
 	amount int
@@ -108,9 +110,9 @@ type token struct {
 
 const amountKey = "boto_truncate_amount"
 
-// encode gives the very token that the original would. It has the name that the action gives the marker.
+// encode returns the same token as the AWS CLI, which uses the action's name for the marker.
 func (t token) encode(name string) string {
-	marker, _ := json.Marshal(t.marker) // text always has a JSON form
+	marker, _ := json.Marshal(t.marker) // a string always encodes
 	text := fmt.Sprintf(`{"%s": %s`, name, marker)
 	if t.amount > 0 {
 		text += fmt.Sprintf(`, "%s": %d`, amountKey, t.amount)
@@ -133,7 +135,8 @@ func parseToken(text, name string) (t token, err error) {
 	return t, errors.Join(err, json.Unmarshal(members[name], &t.marker))
 }
 
-// pages asks for one page after the other, and gives what the original does: the lists alone, the first up to as many entries as were asked for.
+// pages requests all pages and merges their lists like the AWS CLI, truncating the first list to the requested number
+// of items.
 func (c *client) pages(ctx context.Context, cmd *command, form url.Values, p *api.Paging, lists []string) (*answer, error) {
 	var from token
 	if cmd.start != "" {

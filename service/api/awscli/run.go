@@ -1,4 +1,4 @@
-// From a command line to the status that the program ends with.
+// Running a command line to its exit status.
 
 package awscli
 
@@ -11,29 +11,29 @@ import (
 	"time"
 )
 
-// The original's statuses.
+// The exit statuses of the AWS CLI.
 const (
 	statusFailed  = 255
-	statusRefused = 254 // the service said no
+	statusRefused = 254 // the service returned an error
 	statusUsage   = 252
 )
 
 const usageLine = "cachesrv aws [options] <service> <subcommand> [parameters]\nFor help, run: cachesrv aws help, or cachesrv aws elasticache <subcommand> help"
 
-// Surroundings are what a command reads and writes beside the service.
+// Surroundings are the environment and the streams of a command.
 type Surroundings struct {
 	Out, Err io.Writer
 	Getenv   func(string) string
 }
 
-// usageError is a command line that makes no sense.
+// usageError is an invalid command line.
 type usageError struct{ text string }
 
 func (e *usageError) Error() string { return e.text }
 
 func usage(format string, values ...any) error { return &usageError{fmt.Sprintf(format, values...)} }
 
-// refusal is an error that the service answered with.
+// refusal is an error response of the service.
 type refusal struct {
 	action, code, message string
 }
@@ -42,7 +42,7 @@ func (e *refusal) Error() string {
 	return fmt.Sprintf("An error occurred (%s) when calling the %s operation: %s", e.code, e.action, e.message)
 }
 
-// Run does what the words behind "aws" say, and gives the status to end with.
+// Run executes the arguments after "aws" and returns the exit status.
 func Run(ctx context.Context, args []string, s Surroundings) int {
 	err := run(ctx, args, s)
 	var wrong *usageError
@@ -100,7 +100,7 @@ func run(ctx context.Context, args []string, s Surroundings) error {
 	return show(s.Out, result)
 }
 
-// whole gives all pages of an answer, unless less was asked for.
+// whole returns all pages of a response, unless the options limit it.
 func (c *client) whole(ctx context.Context, cmd *command, form url.Values) (*answer, error) {
 	if p, lists := paging(cmd.action); p != nil && !cmd.noPaginate && !form.Has(p.Marker) && !form.Has(p.Limit) {
 		return c.pages(ctx, cmd, form, p, lists)

@@ -79,7 +79,7 @@ func (f *fake) table() api.Table {
 	}
 }
 
-// try runs a line's words, and gives its status and what it printed.
+// try runs a command line, and returns its exit status and output.
 func try(t *testing.T, f *fake, words ...string) (status int, out, complaints string) {
 	t.Helper()
 	s := httptest.NewServer(api.NewServer(f.table(), api.Options{}))
@@ -89,7 +89,7 @@ func try(t *testing.T, f *fake, words ...string) (status int, out, complaints st
 	return status, o.String(), e.String()
 }
 
-// TestTheGuidesCommands runs those that ElastiCache's guide shows and the original refuses.
+// TestTheGuidesCommands runs commands that the ElastiCache guide shows and the AWS CLI rejects.
 func TestTheGuidesCommands(t *testing.T) {
 	f := &fake{}
 	status, out, told := try(t, f, strings.Fields("create-replication-group --replication-group-id mygroup --primary-cluster-id mycluster --automatic-failover-enabled --num-node-groups 1 --replicas-per-node-group 2")...)
@@ -159,7 +159,7 @@ func TestLinesThatAreRefused(t *testing.T) {
 	}
 }
 
-// TestActionsThatTheServiceLacks: the service says so, whatever options they came with.
+// TestActionsThatTheServiceLacks: the service's error is reported, regardless of the options.
 func TestActionsThatTheServiceLacks(t *testing.T) {
 	status, _, told := try(t, &fake{}, "create-serverless-cache", "--serverless-cache-name", "x", "--engine", "redis", "--tags", "Key=a", "Key=b")
 	if status != statusRefused || !strings.Contains(told, "(NotImplemented)") {
@@ -185,7 +185,7 @@ func TestEndpointIsThisMachinesUnlessNamed(t *testing.T) {
 	}
 }
 
-// TestKeysAreFoundWhereTheOriginalHasThem signs for a service that wants it.
+// TestKeysAreFoundWhereTheOriginalHasThem signs requests for a service that requires it.
 func TestKeysAreFoundWhereTheOriginalHasThem(t *testing.T) {
 	home := t.TempDir()
 	file := filepath.Join(home, ".aws", "credentials")

@@ -1,4 +1,4 @@
-// Services: whose commands there are.
+// The supported services.
 
 package awscli
 
@@ -12,11 +12,11 @@ import (
 	"github.com/cachesrv/cachesrv/service/logs"
 )
 
-// service is a word behind "aws".
+// service is a first argument of "aws".
 type service struct {
 	name    string
 	model   *api.Model
-	signing string // what it is called in signatures
+	signing string // its name in signatures
 }
 
 var elasticache = &service{"elasticache", api.ElastiCache, "elasticache"}
@@ -39,7 +39,7 @@ func serviceNames() (list []string) {
 	return list
 }
 
-// variable is the one that names an endpoint for this service alone.
+// variable returns the environment variable with the endpoint for this service.
 func (s *service) variable() string {
 	return "AWS_ENDPOINT_URL_" + strings.ReplaceAll(strings.ToUpper(s.model.Name), " ", "_")
 }
@@ -60,10 +60,11 @@ func (s *service) verbs() (list []string) {
 	return list
 }
 
-// renamed are options that the original calls otherwise than their members: --endpoint-url begins with the same word.
+// renamed are the options that the AWS CLI names differently from their members, because of a conflict with
+// --endpoint-url.
 var renamed = map[string]string{"Endpoint": "notification-endpoint"}
 
-// paging tells how an action gives its answer in pages, nil if it does not. Some services have no name for the length of a page.
+// paging describes the pagination of an action, or returns nil. Some services have no parameter for the page size.
 func paging(a *api.Action) (p *api.Paging, lists []string) {
 	if p := a.Paging(); p != nil {
 		return p, []string{p.List}

@@ -1,4 +1,4 @@
-// Shorthand: Key=a,Value=b for a structure, as people write it on a command line.
+// The shorthand syntax for structures, such as Key=a,Value=b.
 
 package awscli
 
@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// A value is a word, several words with commas, [a list] or {a=structure}. Quotes keep commas and brackets; a backslash keeps a comma.
+// A value is a word, several words with commas, [a list] or {a=structure}. Quotes keep commas and brackets; a backslash
+// keeps a comma.
 //
 //	Key=team,Value=web            → {Key: team, Value: web}
 //	Name=engine,Values=redis,memcached → {Name: engine, Values: [redis, memcached]}
@@ -54,7 +55,7 @@ func parseShorthand(text string) (any, error) {
 	}
 }
 
-// peek skips blanks and gives the next character, 0 at the end.
+// peek skips spaces and returns the next character, or 0 at the end.
 func (s *shorthand) peek() byte {
 	for s.at < len(s.text) && strings.IndexByte(" \t\r\n", s.text[s.at]) >= 0 {
 		s.at++
@@ -97,7 +98,7 @@ func (s *shorthand) key(object map[string]any) (string, error) {
 	return key, nil
 }
 
-// keyFollows tells whether a comma begins the next key, rather than one more word.
+// keyFollows reports whether a comma is followed by the next key rather than by another value.
 func (s *shorthand) keyFollows() bool {
 	rest := strings.TrimLeft(s.text[s.at+1:], " \t\r\n")
 	end := 0

@@ -1,4 +1,4 @@
-// --output table: boxes in boxes.
+// --output table: nested tables.
 
 package awscli
 
@@ -12,13 +12,13 @@ import (
 	"golang.org/x/text/width"
 )
 
-// tableWidth is what a table may take before its single rows are turned upright, a line for each column.
+// tableWidth is the width above which single-row tables are transposed.
 const tableWidth = 80
 
-// section is a box: a title, the names of columns, and rows.
+// section is a table with a title, column names and rows.
 type section struct {
 	title  string
-	indent int // how many boxes it lies in
+	indent int // its nesting depth
 	header []string
 	rows   [][]string
 }
@@ -49,7 +49,7 @@ func (t *table) begin(title string, indent int) *section {
 	return s
 }
 
-// add makes sections of a value. Values without anything in them get none.
+// add appends the sections for a value. Empty values have none.
 func (t *table) add(title string, value any, indent int) {
 	switch value := value.(type) {
 	case map[string]any:
@@ -126,7 +126,7 @@ func (t *table) addList(s *section, list []any, indent int) {
 	}
 }
 
-// split tells a structure's scalars from what lies below it.
+// split separates a structure's scalars from its nested values.
 func split(object map[string]any) (columns, below []string) {
 	for _, name := range slices.Sorted(maps.Keys(object)) {
 		if isScalar(object[name]) {
@@ -160,7 +160,7 @@ func (t *table) width() int {
 	return width
 }
 
-// columns are the widths that the cells need, with blanks around them.
+// columns returns the column widths, including padding.
 func (s *section) columns() []int {
 	var widths []int
 	for _, row := range append([][]string{s.header}, s.rows...) {
@@ -174,7 +174,7 @@ func (s *section) columns() []int {
 	return widths
 }
 
-// turn makes a line for each column of a single row.
+// turn transposes a single row.
 func (s *section) turn() {
 	if len(s.rows) != 1 || len(s.header) == 0 {
 		return
@@ -256,7 +256,7 @@ func stretched(columns []int, width int) []int {
 	return columns
 }
 
-// centred places text as the original does, which counts the edges of the cell in.
+// centred centers text like the AWS CLI, which includes the cell's borders in the width.
 func centred(text string, width, edges int) string {
 	n := cellsOf(text)
 	before := max((width+edges)/2-n/2-1, 0)
@@ -272,7 +272,7 @@ func leftAligned(text string, width, _ int) string {
 	return strings.Repeat(" ", before) + text + strings.Repeat(" ", max(width-before-n, 0))
 }
 
-// cellsOf counts the places that a text takes on a terminal.
+// cellsOf returns the display width of a text.
 func cellsOf(text string) int {
 	n := 0
 	for _, r := range text {

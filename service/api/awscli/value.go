@@ -1,4 +1,4 @@
-// The words of an option to a value, and values to a form.
+// Parsing option values, and encoding them as a form.
 
 package awscli
 
@@ -23,7 +23,8 @@ import (
 	"github.com/cachesrv/cachesrv/service/api"
 )
 
-// parseValue reads an option's words: as text where text is wanted, else as JSON if they look so, else as shorthand.
+// parseValue parses an option's arguments: as text for a string member, otherwise as JSON if they look like it, or else
+// as shorthand.
 func parseValue(m api.Member, words []string) (any, error) {
 	if len(words) == 1 {
 		content, err := fileOf(words[0])
@@ -60,7 +61,7 @@ func parseValue(m api.Member, words []string) (any, error) {
 	return list, nil
 }
 
-// isPart tells structures from words, numbers and times.
+// isPart reports whether a type is a structure rather than a scalar or a time.
 func isPart(t reflect.Type) bool {
 	return t.Kind() == reflect.Struct && t != reflect.TypeFor[time.Time]()
 }
@@ -85,7 +86,7 @@ func parseJSON(text string) (any, error) {
 	return value, nil
 }
 
-// fileOf gives the content of file://name, and other words as they are.
+// fileOf returns the content of file://name, and other arguments unchanged.
 func fileOf(word string) (string, error) {
 	name, ok := strings.CutPrefix(word, "file://")
 	if !ok {
@@ -104,7 +105,7 @@ func fileOf(word string) (string, error) {
 	return bom.ReadUTF8(name)
 }
 
-// inputJSON reads a whole input. Options win over it.
+// inputJSON parses a complete input. Options take precedence over it.
 func (c *command) inputJSON(word string) error {
 	if c.action == nil {
 		return usage("--cli-input-json must follow the command name")
@@ -142,7 +143,7 @@ func (c *command) form() (url.Values, error) {
 	return form, nil
 }
 
-// encodePart adds the members of a structure to a form. The place is where the value stands in the input, for errors.
+// encodePart adds the members of a structure to a form. place is its path in the input, for errors.
 func encodePart(form url.Values, prefix, place string, t reflect.Type, value any) error {
 	given, ok := value.(map[string]any)
 	if !ok {

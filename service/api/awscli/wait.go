@@ -1,4 +1,4 @@
-// Waiting until something is there, or gone.
+// Waiters, and progress reports for long operations.
 
 package awscli
 
@@ -16,14 +16,14 @@ import (
 	"github.com/cachesrv/cachesrv/service/api"
 )
 
-// resource is a kind of thing that takes a while to be made, changed or deleted.
+// resource is a resource type whose operations are asynchronous.
 type resource struct {
-	name   string // what an action gives that began it
+	name   string // its member in the output of the action that starts an operation
 	action string // describes it
 	id     string
 	list   string
 	status string
-	gone   string // the code of the error that says that there is none
+	gone   string // the error code for a missing resource
 }
 
 var resources = []resource{
@@ -32,16 +32,16 @@ var resources = []resource{
 	{"Snapshot", "DescribeSnapshots", "SnapshotName", "Snapshots", "SnapshotStatus", api.SnapshotNotFoundFault.Code},
 }
 
-// underway are the states that another one follows by itself.
+// underway are the transitional states.
 var underway = []string{"creating", "modifying", "snapshotting", "deleting", "rebooting cluster nodes", "restoring", "copying", "exporting"}
 
-// waiter is a command behind "wait".
+// waiter is a subcommand of "wait".
 type waiter struct {
 	resource
 	deleted bool
 }
 
-// waitLimit is as long as the original looks, which does so every 15 seconds.
+// waitLimit is the total timeout of the AWS CLI, which polls every 15 seconds.
 const waitLimit = 10 * time.Minute
 
 func (w *waiter) name() string {
@@ -74,7 +74,7 @@ func findWaiter(name string) *waiter {
 	return nil
 }
 
-// nearest is a question for one who may have mistyped a name.
+// nearest returns a suggestion for a mistyped name.
 func nearest(name string, known []string) string {
 	if near := config.NearestOf(name, known); near != "" {
 		return "; did you mean " + near + "?"
@@ -82,7 +82,8 @@ func nearest(name string, known []string) string {
 	return ""
 }
 
-// look tells whether what a waiter waits for has come, and the states that it saw. The error says that it will not come any more.
+// look polls once. It reports whether the awaited state has been reached, and the current states. An error means that
+// it never will be.
 func (c *client) look(ctx context.Context, w *waiter, form url.Values) (done bool, states []string, err error) {
 	a, err := c.call(ctx, api.ElastiCache.Find(w.action), form)
 	var refused *refusal
@@ -107,7 +108,7 @@ func (c *client) look(ctx context.Context, w *waiter, form url.Values) (done boo
 	return !other && (w.deleted || len(states) > 0), states, nil
 }
 
-// await does "wait": nothing is printed, the status tells.
+// await implements "wait", which reports only through the exit status.
 func (c *client) await(ctx context.Context, w *waiter, form url.Values) error {
 	ctx, cancel := context.WithTimeout(ctx, waitLimit)
 	defer cancel()
@@ -124,7 +125,7 @@ func (c *client) await(ctx context.Context, w *waiter, form url.Values) error {
 	}
 }
 
-// pause waits between two looks, longer each time up to a second. It is false if ctx has ended.
+// pause sleeps between two polls, with backoff up to a second. It returns false if ctx is canceled.
 func pause(ctx context.Context, round int) bool {
 	select {
 	case <-ctx.Done():
@@ -134,7 +135,8 @@ func pause(ctx context.Context, round int) bool {
 	}
 }
 
-// follow waits for what an action has begun, and tells how it goes: the states, and the events about it. The answer then has the final state.
+// follow waits for the operation that an action has started, and prints its states and events. The response then has
+// the final state.
 func (c *client) follow(ctx context.Context, a *api.Action, since time.Time, result *answer, out io.Writer) error {
 	object, _ := result.value.(map[string]any)
 	at := slices.IndexFunc(resources, func(r resource) bool { return object[r.name] != nil })
@@ -149,7 +151,7 @@ func (c *client) follow(ctx context.Context, a *api.Action, since time.Time, res
 		return nil
 	}
 	form := url.Values{"Action": {w.action}, "Version": {api.ElastiCache.Version}, w.id: {id}}
-	told := &story{client: c, id: id, since: since, seen: map[string]bool{}, out: out}
+	told := &progressLog{client: c, id: id, since: since, seen: map[string]bool{}, out: out}
 	told.line(state)
 	for round := 0; ; round++ {
 		done, states, err := c.look(ctx, w, form)
@@ -183,8 +185,8 @@ func (c *client) follow(ctx context.Context, a *api.Action, since time.Time, res
 	return nil
 }
 
-// story tells each thing once.
-type story struct {
+// progressLog prints each progress message once.
+type progressLog struct {
 	client *client
 	id     string
 	since  time.Time
@@ -193,19 +195,19 @@ type story struct {
 	out    io.Writer
 }
 
-func (s *story) line(text string) {
+func (s *progressLog) line(text string) {
 	if text != s.last {
 		fmt.Fprintf(s.out, "%s: %s\n", s.id, text)
 		s.last = text
 	}
 }
 
-// events prints what is new about the resource and its members, whose names begin with its own.
-func (s *story) events(ctx context.Context) {
+// events prints the new events of the resource and of its members, whose names start with its own.
+func (s *progressLog) events(ctx context.Context) {
 	form := url.Values{"Action": {"DescribeEvents"}, "Version": {api.ElastiCache.Version}, "StartTime": {s.since.UTC().Format(time.RFC3339Nano)}}
 	a, err := s.client.call(ctx, api.ElastiCache.Find("DescribeEvents"), form)
 	if err != nil {
-		return // the states tell enough
+		return // the states are sufficient
 	}
 	list, _ := a.value.(map[string]any)["Events"].([]any)
 	for _, entry := range slices.Backward(list) { // the latest comes first

@@ -1,5 +1,3 @@
-// Package cloudwatch has the actions of CloudWatch's API about metrics and alarms, with the Go types of what they take and give. All of it is generated; package api
-// serves it:
-//
-//	api.NewServer(elasticacheTable, options).Add(cloudwatch.Model, api.Table{"GetMetricData": api.Handle(getMetricData)})
+// Package cloudwatch has the generated actions and types of the CloudWatch API for metrics and alarms. Package api
+// serves them; see api.Server.Add.
 package cloudwatch

@@ -17,7 +17,7 @@ import (
 
 var moment = time.Date(2026, 1, 2, 3, 4, 5, 5e8, time.UTC)
 
-// asked is what all three requests of the test say.
+// asked is the input of all three requests of the test.
 var asked = GetMetricDataInput{
 	StartTime: moment, EndTime: moment.Add(time.Hour).Truncate(time.Second), ScanBy: "TimestampAscending",
 	MetricDataQueries: []MetricDataQuery{
@@ -33,14 +33,14 @@ var queries = []any{
 	map[string]any{"Id": "e1", "Expression": "m1 * 2"},
 }
 
-// input is the tree of asked, with its times as a wire has them.
+// input returns that input as a tree, with times in a wire format.
 func input(timeOf func(time.Time) any) map[string]any {
 	return map[string]any{"StartTime": timeOf(asked.StartTime), "EndTime": timeOf(asked.EndTime), "ScanBy": asked.ScanBy, "MetricDataQueries": queries}
 }
 
 func seconds(t time.Time) any { return float64(t.UnixMilli()) / 1000 }
 
-// ask sends a request to a server that has both APIs, and gives the status, the answer's kind and itself.
+// ask sends a request to a server with both APIs, and returns the status, content type and body.
 func ask(t *testing.T, heard *GetMetricDataInput, path string, header map[string]string, body []byte) (status int, kind string, answer []byte) {
 	t.Helper()
 	table := api.Table{
@@ -108,7 +108,7 @@ func TestThreeWireFormsSayTheSame(t *testing.T) {
 		t.Errorf("CBOR: %v %+v", err, out)
 	}
 
-	// Errors have a name for young clients and a code for old ones.
+	// Errors have a name for newer clients and a code for older ones.
 	for _, c := range []struct {
 		path   string
 		header map[string]string

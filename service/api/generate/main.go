@@ -1,11 +1,11 @@
-// Command generate writes the Go types of an API from the model that every botocore carries. The model itself
-// is not part of this repository, and none of its texts get into the output: names, types and codes do.
+// Command generate writes the Go types of an API from botocore's model. The model is not part of this repository, and
+// only names, types and codes get into the output. The arguments are the path of service-2.json, the package's
+// directory, and optionally the names of the actions to generate.
 //
-//	go run ./service/api/generate botocore/data/elasticache/2015-02-02/service-2.json service/api
-//	go run ./service/api/generate botocore/data/cloudwatch/2010-08-01/service-2.json service/api/cloudwatch GetMetricData ListMetrics
+// For example: go run ./service/api/generate botocore/data/elasticache/2015-02-02/service-2.json service/api
 //
-// With names of actions it writes those alone. An additions.json in the package has the same form as the model and is laid over it: it is what this
-// program can do beyond the original. It also names the actions that get no types, or lists without an entry.
+// An additions.json in the package has the model's format and is merged into it. It defines this program's extensions,
+// and names the actions that get no types or always return empty lists.
 package main
 
 import (

@@ -16,7 +16,7 @@ type model struct {
 		Namespace string `json:"xmlNamespace"`
 		Target    string `json:"targetPrefix"`
 	} `json:"metadata"`
-	Absent     []string           `json:"absent"` // actions that nobody answers: of these the name is enough
+	Absent     []string           `json:"absent"` // actions without a handler, which need no types
 	Empty      []string           `json:"empty"`  // actions whose lists never have an entry
 	Operations ordered[operation] `json:"operations"`
 	Shapes     ordered[shape]     `json:"shapes"`
@@ -27,7 +27,7 @@ type operation struct {
 	Output reference `json:"output"`
 }
 
-// reference names a shape, as what a member or an element is.
+// reference names the shape of a member or an element.
 type reference struct {
 	Shape        string `json:"shape"`
 	LocationName string `json:"locationName"`
@@ -48,7 +48,7 @@ type shape struct {
 	Exception bool `json:"exception"`
 }
 
-// ordered is a JSON object whose members keep their order. Reading another object into it adds to it.
+// ordered is a JSON object that keeps the order of its members. Decoding another object into it merges them.
 type ordered[T any] struct {
 	names []string
 	at    map[string]*T

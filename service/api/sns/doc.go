@@ -1,2 +1,2 @@
-// Package sns has the actions of SNS's API about topics and subscriptions, with the Go types of what they take and give. All of it is generated; package api serves it.
+// Package sns has the generated actions and types of the SNS API for topics and subscriptions. Package api serves them.
 package sns

@@ -1,4 +1,4 @@
-// Who may call: with keys whoever signs with one, without keys the programs of this machine.
+// Authentication: SigV4 if there are access keys, and otherwise local clients only.
 
 package api
 
@@ -20,10 +20,10 @@ import (
 	"github.com/cachesrv/cachesrv/engine/console/page"
 )
 
-// clockSkew is how far a caller's clock may be off, and how long a request that somebody overheard could be sent again.
+// clockSkew is the tolerated clock skew, and the window in which a captured request can be replayed.
 const clockSkew = 15 * time.Minute
 
-// admit gives the reason why a request is refused, nil if it is not.
+// admit authenticates a request.
 func (s *Server) admit(r *http.Request, body []byte) error {
 	if len(s.options.Keys) == 0 {
 		return checkLocal(r)
@@ -39,8 +39,8 @@ func (s *Server) admit(r *http.Request, body []byte) error {
 	return err
 }
 
-// checkLocal lets in what comes from this machine. A browser here may run pages of any site, so neither those may call, nor names that
-// somebody's DNS points to this machine.
+// checkLocal admits local clients. It rejects cross-site requests from a local browser, and host names that allow DNS
+// rebinding.
 func checkLocal(r *http.Request) error {
 	peer, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil || !peer.Addr().Unmap().IsLoopback() {
@@ -68,7 +68,7 @@ func loopbackHost(host string) bool {
 	return host == "localhost" || strings.HasSuffix(host, ".localhost")
 }
 
-// authorization is the header of signature version 4, taken apart.
+// authorization is a parsed SigV4 Authorization header.
 type authorization struct {
 	key     string
 	scope   []string // date, region, service, "aws4_request"
@@ -130,10 +130,10 @@ func (s *Server) checkSignature(r *http.Request, body []byte, now time.Time) err
 // Key is what requests are signed with.
 type Key struct {
 	ID, Secret string
-	Session    string // a token that some keys of Amazon's go with
+	Session    string // the session token of temporary credentials
 }
 
-// Sign signs a request for one of Amazon's services, or of this one's.
+// Sign signs a request with SigV4.
 func Sign(r *http.Request, body []byte, key Key, region, service string, now time.Time) {
 	date := now.UTC().Format(dateForm)
 	r.Header.Set("X-Amz-Date", date)
@@ -149,7 +149,7 @@ func Sign(r *http.Request, body []byte, key Key, region, service string, now tim
 	r.Header.Set("Authorization", fmt.Sprintf("%s Credential=%s/%s, SignedHeaders=%s, Signature=%x", algorithm, key.ID, strings.Join(a.scope, "/"), strings.Join(a.headers, ";"), sum))
 }
 
-// signature is what a request's has to be.
+// signature computes the expected signature of a request.
 func signature(r *http.Request, body []byte, a *authorization, secret, date string) []byte {
 	request := []string{r.Method, canonicalPath(r.URL), canonicalQuery(r.URL.Query())}
 	for _, name := range a.headers {

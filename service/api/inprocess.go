@@ -1,4 +1,4 @@
-// Calls from inside the program, as the console makes them.
+// In-process calls, as the console makes them.
 
 package api
 
@@ -8,8 +8,9 @@ import (
 	"strings"
 )
 
-// Do has an action answer as if a caller had sent these members in a form, with the same checks. The version says which API is meant, "" being ElastiCache's. The output is a pointer
-// to the action's structure, with all entries of a long list. Who may call is for the caller to say.
+// Do performs an action with the members of a form, with the same validation as a request. version selects the API, and
+// "" is ElastiCache. It returns a pointer to the output structure, without pagination. Authentication is up to the
+// caller.
 func (s *Server) Do(ctx context.Context, version, action string, members url.Values) (any, error) {
 	of, a, err := s.inside(version, action)
 	if err != nil {
@@ -22,7 +23,7 @@ func (s *Server) Do(ctx context.Context, version, action string, members url.Val
 	return s.call(ctx, of, a, in)
 }
 
-// Call is Do with an input that has been made already.
+// Call is like Do, with a decoded input.
 func (s *Server) Call(ctx context.Context, version, action string, in any) (any, error) {
 	of, a, err := s.inside(version, action)
 	if err != nil {
@@ -43,11 +44,11 @@ func (s *Server) inside(version, action string) (served, *Action, error) {
 	return of, a, err
 }
 
-// Members are those of a form that an action knows.
+// Members returns the fields of a form that an action accepts.
 func (s *Server) Members(version, action string, form url.Values) url.Values {
 	_, a, err := s.inside(version, action)
 	if err != nil {
-		return form // Do will say so
+		return form // Do reports the error
 	}
 	known := url.Values{}
 	for name, values := range form {

@@ -1,4 +1,4 @@
-// Figures of a cache as pictures, from what CloudWatch's API says.
+// Charts of a cache's metrics, from the CloudWatch API.
 
 package console
 
@@ -12,11 +12,12 @@ import (
 	"github.com/cachesrv/cachesrv/service/api/cloudwatch"
 )
 
-// picture is one chart. Its lines are expressions of CloudWatch, in which aName, mName and sName are the average, the maximum and the sum of a metric over the nodes.
-type picture struct {
+// chartSpec is one chart. Its lines are CloudWatch expressions, in which aName, mName and sName are the average, maximum
+// and sum of a metric over the nodes.
+type chartSpec struct {
 	title string
 	unit  page.Unit
-	full  float64 // the least that its upper edge stands for
+	full  float64 // the minimum of the y-axis range
 	lines []line
 }
 
@@ -31,15 +32,15 @@ var (
 )
 
 var (
-	memory    = picture{"Memory, fullest node", inPercent, 100, []line{{"", "mDatabaseMemoryUsagePercentage"}}}
-	removed   = picture{"Evictions and expirations", aSecond, 1, []line{{"evicted", "sEvictions/PERIOD(sEvictions)"}, {"expired", "sReclaimed/PERIOD(sReclaimed)"}}}
-	clients   = picture{"Connections", inCounts, 5, []line{{"", "60*sCurrConnections/PERIOD(sCurrConnections)"}}}
-	network   = picture{"Network", bytesIn, 1024, []line{{"out", "sNetworkBytesOut/PERIOD(sNetworkBytesOut)"}, {"in", "sNetworkBytesIn/PERIOD(sNetworkBytesIn)"}}}
-	processor = picture{"CPU, busiest node", inPercent, 10, []line{{"", "mEngineCPUUtilization"}}}
+	memory    = chartSpec{"Memory, fullest node", inPercent, 100, []line{{"", "mDatabaseMemoryUsagePercentage"}}}
+	removed   = chartSpec{"Evictions and expirations", aSecond, 1, []line{{"evicted", "sEvictions/PERIOD(sEvictions)"}, {"expired", "sReclaimed/PERIOD(sReclaimed)"}}}
+	clients   = chartSpec{"Connections", inCounts, 5, []line{{"", "60*sCurrConnections/PERIOD(sCurrConnections)"}}}
+	network   = chartSpec{"Network", bytesIn, 1024, []line{{"out", "sNetworkBytesOut/PERIOD(sNetworkBytesOut)"}, {"in", "sNetworkBytesIn/PERIOD(sNetworkBytesIn)"}}}
+	processor = chartSpec{"CPU, busiest node", inPercent, 10, []line{{"", "mEngineCPUUtilization"}}}
 )
 
-// pictures are by whether the engine is memcached.
-var pictures = map[bool][]picture{
+// chartSpecs are indexed by whether the engine is Memcached.
+var chartSpecs = map[bool][]chartSpec{
 	false: {
 		memory,
 		{"Hit rate", inPercent, 100, []line{{"", "100*sCacheHits/(sCacheHits+sCacheMisses)"}}},
@@ -60,7 +61,7 @@ var metricName = regexp.MustCompile(`\b([ams])([A-Z][A-Za-z]+)`)
 
 var statisticOf = map[string]string{"a": "Average", "m": "Maximum", "s": "Sum"}
 
-// past is a length of time that a page can show.
+// past is a selectable time range.
 type past struct {
 	Name   string
 	length time.Duration
@@ -69,12 +70,13 @@ type past struct {
 
 var pasts = []past{{"3 hours", 3 * time.Hour, 60}, {"day", 24 * time.Hour, 300}, {"week", 7 * 24 * time.Hour, 1800}}
 
-// charts asks for all figures of a cache at once. The dimension is the one that CloudWatch finds it by.
+// charts queries all metrics of a cache, identified by its CloudWatch dimension, in one request.
 func (v *visit) charts(dimension, id string, memcached bool, p past) ([]page.Chart, error) {
-	to := time.Now().UTC().Add(-5 * time.Second).Truncate(time.Duration(p.period) * time.Second) // a period that is not over, or not recorded yet, would look like a fall
+	// An incomplete period would look like a drop.
+	to := time.Now().UTC().Add(-5 * time.Second).Truncate(time.Duration(p.period) * time.Second)
 	in := &cloudwatch.GetMetricDataInput{StartTime: to.Add(-p.length), EndTime: to, ScanBy: "TimestampAscending"}
 	asked := map[string]bool{}
-	for _, one := range pictures[memcached] {
+	for _, one := range chartSpecs[memcached] {
 		for _, l := range one.lines {
 			for _, m := range metricName.FindAllStringSubmatch(l.of, -1) {
 				if asked[m[0]] {
@@ -94,7 +96,7 @@ func (v *visit) charts(dimension, id string, memcached bool, p past) ([]page.Cha
 	}
 	var all []page.Chart
 	results := out.MetricDataResults
-	for _, one := range pictures[memcached] {
+	for _, one := range chartSpecs[memcached] {
 		var lines []page.Series
 		for _, l := range one.lines {
 			values := make([]float64, int(p.length.Seconds())/p.period)

@@ -1,13 +1,13 @@
-// Actions that no function answers.
+// Actions without a handler.
 
 package api
 
 import "reflect"
 
-// nothing is an action about things that cannot exist here, so that it is true to answer with none.
+// nothing is an action that lists resources which cannot exist here, so that an empty list is correct.
 type nothing struct {
-	name  string // the parameter that asks for a certain one
-	fault Fault  // what that is answered with
+	name  string // the parameter that selects one resource
+	fault Fault  // the error for such a request
 }
 
 var nothings = map[string]nothing{

@@ -53,7 +53,7 @@ func TestWithoutKeysOnlyThisMachineCalls(t *testing.T) {
 	}
 }
 
-// TestSignatureOfPublishedExample holds the signature to one that the algorithm's makers have published.
+// TestSignatureOfPublishedExample checks the signature against an example that AWS has published.
 func TestSignatureOfPublishedExample(t *testing.T) {
 	r := httptest.NewRequest(http.MethodGet, "http://example.amazonaws.com/", nil)
 	r.Header.Set("X-Amz-Date", "20150830T123600Z")
@@ -95,7 +95,7 @@ func TestWithKeysOnlySignedRequestsAreAnswered(t *testing.T) {
 			t.Errorf("%s: %d %s", c.name, status, body)
 		}
 	}
-	// What is signed is the body too.
+	// The signature covers the body.
 	if status, _ := post(t, Table{}, options, describe+"&ServiceUpdateName=x", sign("KEY", "secret", time.Now())); status != 403 {
 		t.Errorf("a changed body is answered with %d", status)
 	}
