@@ -50,11 +50,11 @@ func (a *Scaler) Scale(now time.Time) {
 	targets := a.s.Targets().All()
 	known := map[string]capacityState{}
 	for _, t := range targets {
-		next, err := a.evaluate(t, a.capacities[t.Id()], now)
+		next, err := a.evaluate(t, a.capacities[t.ID()], now)
 		if err != nil {
 			a.s.Log.Warn("auto scaling", "target", t.ResourceId, "error", err)
 		}
-		known[t.Id()] = next
+		known[t.ID()] = next
 	}
 	a.capacities, a.lastRun = known, now
 }
@@ -64,7 +64,13 @@ func (a *Scaler) evaluate(t *records.ScalableTarget, at capacityState, now time.
 	s, d := a.s, dimensionOf(t.ScalableDimension)
 	c := scaledCache(s, d, t.ResourceId)
 	if c == nil {
-		return at, s.Targets().Remove(t.Id()) // otherwise a later cache with this name would be scaled too
+		// Otherwise a later cache with this name would be scaled too.
+		return at, s.Update(func(s *state.State) error {
+			if scaledCache(s, d, t.ResourceId) != nil {
+				return nil
+			}
+			return s.Targets().Remove(t.ID())
+		})
 	}
 	t, err := a.runSchedules(t, now)
 	if err != nil {
@@ -202,7 +208,7 @@ func (a *Scaler) runSchedules(t *records.ScalableTarget, now time.Time) (_ *reco
 	slices.SortStableFunc(due, func(a, b run) int { return a.at.Compare(b.at) })
 	s := a.s.Begin()
 	defer s.End(&err)
-	next, err := s.Targets().Change(t.Id(), func(t *records.ScalableTarget) error {
+	next, err := s.Targets().Change(t.ID(), func(t *records.ScalableTarget) error {
 		for _, r := range due {
 			at := slices.IndexFunc(t.Actions, func(one records.ScheduledAction) bool { return one.ScheduledActionName == r.name })
 			if at < 0 {
@@ -257,7 +263,7 @@ func (a *Scaler) begin(c *records.Cache, d *dimension, t *records.ScalableTarget
 	}
 	s.Event(c, "Auto scaling: scaling to %s, because %s", doing.Description, to.Reason)
 
-	_, err := s.Targets().Change(t.Id(), func(t *records.ScalableTarget) error {
+	_, err := s.Targets().Change(t.ID(), func(t *records.ScalableTarget) error {
 		t.InProgress = &doing
 		return nil
 	})
@@ -273,7 +279,7 @@ func (a *Scaler) finish(c *records.Cache, d *dimension, t *records.ScalableTarge
 	}
 	s.Event(c, "Auto scaling has ended: the cache has %d %s", nodes, d.unit)
 
-	_, err := s.Targets().Change(t.Id(), func(t *records.ScalableTarget) error {
+	_, err := s.Targets().Change(t.ID(), func(t *records.ScalableTarget) error {
 		t.InProgress = nil
 		if done.To > done.From {
 			t.LastOut = now

@@ -70,7 +70,7 @@ func newCluster(s *state.State, in *api.CreateCacheClusterInput, from *records.C
 // configureCluster sets the port and the password of a new cluster, and validates its number of nodes.
 func configureCluster(c *records.Cache, in *api.CreateCacheClusterInput) error {
 	if in.AuthToken != "" {
-		if err := SetToken(c, in.AuthToken, TokenSet); err != nil {
+		if err := setToken(c, in.AuthToken, tokenSet); err != nil {
 			return err
 		}
 	}
@@ -247,7 +247,7 @@ func modifyCacheCluster(_ context.Context, s *state.State, in *api.ModifyCacheCl
 				return err
 			}
 		}
-		if err := SetToken(c, in.AuthToken, in.AuthTokenUpdateStrategy); err != nil {
+		if err := setToken(c, in.AuthToken, in.AuthTokenUpdateStrategy); err != nil {
 			return err
 		}
 		if err := setLogs(s, c, in.LogDeliveryConfigurations); err != nil {

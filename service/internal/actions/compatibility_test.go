@@ -104,3 +104,19 @@ func TestTopicAttributesOfTerraform(t *testing.T) {
 		}
 	}
 }
+
+func TestTokenOfMemcached(t *testing.T) {
+	const token = "token-of-16-letters"
+	c := &records.Cache{CacheSpec: records.CacheSpec{Engine: records.EngineMemcached, TLS: true}}
+	if err := setToken(c, "token:of-16-letters", tokenSet); err == nil {
+		t.Error("the password file would cut the token at its colon")
+	}
+	if err := setToken(c, token, tokenSet); err != nil || c.SASLPassword != token {
+		t.Fatalf("%q, %v", c.SASLPassword, err)
+	}
+	c.Created = c.TokenSet
+	open := &records.Cache{Created: c.Created, CacheSpec: records.CacheSpec{Engine: records.EngineMemcached, TLS: true}}
+	if setToken(c, "", "DELETE") == nil || setToken(c, token+"2", "ROTATE") == nil || setToken(open, token, tokenSet) == nil {
+		t.Error("a change was accepted that a running server cannot follow")
+	}
+}

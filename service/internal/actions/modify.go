@@ -98,7 +98,7 @@ func applyGroupModification(s *state.State, c *records.Cache, in *api.ModifyRepl
 	if err := requestPrimary(s, c, strings.ToLower(in.PrimaryClusterId)); err != nil {
 		return err
 	}
-	if err := SetToken(c, in.AuthToken, in.AuthTokenUpdateStrategy); err != nil {
+	if err := setToken(c, in.AuthToken, in.AuthTokenUpdateStrategy); err != nil {
 		return err
 	}
 	if err := changeUsers(s, c, in); err != nil {

@@ -64,7 +64,7 @@ func findTarget(s *state.State, resource, dimension string) (*records.ScalableTa
 		return nil, err
 	}
 	t := &records.ScalableTarget{ScalableTarget: autoscaling.ScalableTarget{ResourceId: resource, ScalableDimension: d.name}}
-	if t = s.Targets().Rows[t.Id()]; t == nil {
+	if t = s.Targets().Rows[t.ID()]; t == nil {
 		return nil, errScalingNotFound.New("No scalable target found for service namespace: elasticache, resource ID: %s, scalable dimension: %s", resource, d.name)
 	}
 	return t, nil
@@ -91,7 +91,7 @@ func registerScalableTarget(_ context.Context, s *state.State, in *autoscaling.R
 		RoleARN:           "arn:aws:iam::" + state.Account + ":role/aws-service-role/elasticache.application-autoscaling.amazonaws.com/AWSServiceRoleForApplicationAutoScaling_ElastiCacheRG",
 		ScalableTargetARN: scalingARN(s, "application-autoscaling", "scalable-target/"+api.NewID()), SuspendedState: &autoscaling.SuspendedState{},
 	}}
-	if old := s.Targets().Rows[t.Id()]; old != nil {
+	if old := s.Targets().Rows[t.ID()]; old != nil {
 		t = new(*old)
 	}
 	t.MinCapacity, t.MaxCapacity, t.RoleARN = value(in.MinCapacity, t.MinCapacity), value(in.MaxCapacity, t.MaxCapacity), cmp.Or(in.RoleARN, t.RoleARN)
@@ -101,7 +101,7 @@ func registerScalableTarget(_ context.Context, s *state.State, in *autoscaling.R
 	if err := d.bounds(t.MinCapacity, t.MaxCapacity); err != nil {
 		return nil, err
 	}
-	return &autoscaling.RegisterScalableTargetOutput{ScalableTargetARN: t.ScalableTargetARN}, s.Targets().Put(t.Id(), t)
+	return &autoscaling.RegisterScalableTargetOutput{ScalableTargetARN: t.ScalableTargetARN}, s.Targets().Put(t.ID(), t)
 }
 
 // changeTarget applies f to a scalable target.
@@ -110,7 +110,7 @@ func changeTarget(s *state.State, resource, dimension string, f func(t *records.
 	defer s.End(&err)
 	t, err := findTarget(s, resource, dimension)
 	if err == nil {
-		_, err = s.Targets().Change(t.Id(), f)
+		_, err = s.Targets().Change(t.ID(), f)
 	}
 	return err
 }
@@ -122,7 +122,7 @@ func deregisterScalableTarget(_ context.Context, s *state.State, in *autoscaling
 	if err != nil {
 		return nil, err
 	}
-	return nil, s.Targets().Remove(t.Id())
+	return nil, s.Targets().Remove(t.ID())
 }
 
 // scalables returns the targets that match a filter. An empty value matches all.
@@ -305,7 +305,7 @@ func changeScalingTags(s *state.State, arn string, f func(tags map[string]string
 	if err != nil {
 		return err
 	}
-	_, err = s.Targets().Change(t.Id(), func(t *records.ScalableTarget) error {
+	_, err = s.Targets().Change(t.ID(), func(t *records.ScalableTarget) error {
 		if t.Tags == nil {
 			t.Tags = map[string]string{}
 		}

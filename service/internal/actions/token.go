@@ -14,11 +14,11 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
 
-// TokenSet is the strategy that invalidates the previous AUTH token immediately.
-const TokenSet = "SET"
+// tokenSet is the strategy that invalidates the previous AUTH token immediately.
+const tokenSet = "SET"
 
-// SetToken changes the AUTH token. With ROTATE, the previous token, or no token, stays valid until the next change.
-func SetToken(c *records.Cache, token, strategy string) error {
+// setToken changes the AUTH token. With ROTATE, the previous token, or no token, stays valid until the next change.
+func setToken(c *records.Cache, token, strategy string) error {
 	if token == "" && strategy == "" {
 		return nil
 	}
@@ -43,7 +43,7 @@ func SetToken(c *records.Cache, token, strategy string) error {
 	if len(c.Tokens) > 0 {
 		before = c.Tokens[len(c.Tokens)-1]
 	}
-	if c.Tokens = []string{before, hash(token)}; strategy == TokenSet {
+	if c.Tokens = []string{before, hash(token)}; strategy == tokenSet {
 		c.Tokens = c.Tokens[1:]
 	}
 	return nil
@@ -84,7 +84,7 @@ func setSASLToken(c *records.Cache, token, strategy string) error {
 	switch created := !c.Created.IsZero(); {
 	case created && c.SASLPassword == "":
 		return api.InvalidParameterCombinationException.New("A Memcached cluster can get an AUTH token only at creation")
-	case strategy != TokenSet:
+	case strategy != tokenSet:
 		return api.InvalidParameterCombinationException.New("The AUTH token of a Memcached cluster can only be replaced, with the AuthTokenUpdateStrategy SET")
 	case strings.Contains(token, ":"):
 		return api.InvalidParameterValueException.New("The AUTH token of a Memcached cluster must not contain a colon")

@@ -60,10 +60,10 @@ func TestTokenOrUsers(t *testing.T) {
 	if enabled, err := revise(api.ModifyReplicationGroupInput{UserGroupIdsToAdd: []string{"staff"}}); enabled || err != nil {
 		t.Errorf("with users, the token is told as %t, %v", enabled, err)
 	}
-	if _, err := revise(api.ModifyReplicationGroupInput{AuthToken: "token-of-16-letters", AuthTokenUpdateStrategy: TokenSet}); err == nil {
+	if _, err := revise(api.ModifyReplicationGroupInput{AuthToken: "token-of-16-letters", AuthTokenUpdateStrategy: tokenSet}); err == nil {
 		t.Error("a token was taken beside users")
 	}
-	if enabled, err := revise(api.ModifyReplicationGroupInput{AuthToken: "token-of-16-letters", AuthTokenUpdateStrategy: TokenSet, RemoveUserGroups: new(true)}); !enabled || err != nil {
+	if enabled, err := revise(api.ModifyReplicationGroupInput{AuthToken: "token-of-16-letters", AuthTokenUpdateStrategy: tokenSet, RemoveUserGroups: new(true)}); !enabled || err != nil {
 		t.Errorf("instead of users, the token is told as %t, %v", enabled, err)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/actions"
 	"github.com/cachesrv/cachesrv/service/internal/machine"
 	"github.com/cachesrv/cachesrv/service/internal/records"
+	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
 // formCluster creates the cluster. Slots are assigned first, so that the initial data is on the right nodes. Replicas
@@ -154,13 +155,7 @@ func (ctl *controller) runCluster(c *records.Cache, then func(err error), words 
 		words = append(words, "--tls", "--cacert="+ctl.s.CA.Path())
 	}
 	ctl.startJob("cluster "+words[1], func(ctx context.Context) error {
-		run := exec.CommandContext(ctx, ctl.s.Options.Program, words...)
-		run.Env = []string{"REDISCLI_AUTH=" + c.Secret}
-		out, err := run.CombinedOutput()
-		if err != nil {
-			err = errors.Join(err, errors.New(strings.TrimSpace(string(out))))
-		}
-		return err
+		return ctl.runCLI(ctx, c, words)
 	}, then)
 	for _, sh := range c.Shards {
 		for _, n := range sh.Nodes {
@@ -168,5 +163,21 @@ func (ctl *controller) runCluster(c *records.Cache, then func(err error), words 
 				ctl.job.needs = append(ctl.job.needs, n.ID)
 			}
 		}
+	}
+}
+
+// cliRunner runs a subcommand of cachesrv against the nodes of a cache.
+type cliRunner func(ctx context.Context, c *records.Cache, words []string) error
+
+// execCLI returns a runner that starts the installed binary.
+func execCLI(s *state.State) cliRunner {
+	return func(ctx context.Context, c *records.Cache, words []string) error {
+		run := exec.CommandContext(ctx, s.Options.Program, words...)
+		run.Env = []string{"REDISCLI_AUTH=" + c.Secret}
+		out, err := run.CombinedOutput()
+		if err != nil {
+			err = errors.Join(err, errors.New(strings.TrimSpace(string(out))))
+		}
+		return err
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/service/api"
 	"github.com/cachesrv/cachesrv/service/internal/actions"
+	"github.com/cachesrv/cachesrv/service/internal/machine"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 	"github.com/cachesrv/cachesrv/service/internal/state/statetest"
 )
@@ -40,18 +41,9 @@ func TestNewDefaultsApplyToNewCachesOnly(t *testing.T) {
 	}
 }
 
-func TestTokenOfMemcached(t *testing.T) {
-	const token = "token-of-16-letters"
-	c := &records.Cache{CacheSpec: records.CacheSpec{Engine: records.EngineMemcached, TLS: true}}
-	if err := actions.SetToken(c, "token:of-16-letters", actions.TokenSet); err == nil {
-		t.Error("the password file would cut the token at its colon")
-	}
-	if err := actions.SetToken(c, token, actions.TokenSet); err != nil || !strings.HasSuffix(saslUsers(c), "\ndefault:"+token+"\n") {
-		t.Fatalf("%q, %v", saslUsers(c), err)
-	}
-	c.Created = c.TokenSet
-	open := &records.Cache{Created: c.Created, CacheSpec: records.CacheSpec{Engine: records.EngineMemcached, TLS: true}}
-	if actions.SetToken(c, "", "DELETE") == nil || actions.SetToken(c, token+"2", "ROTATE") == nil || actions.SetToken(open, token, actions.TokenSet) == nil {
-		t.Error("a change was accepted that a running server cannot follow")
+func TestPasswordFileOfMemcached(t *testing.T) {
+	c := &records.Cache{CacheSpec: records.CacheSpec{Secret: "secret", SASLPassword: "token"}}
+	if got := saslUsers(c); got != machine.ServiceUser+":secret\ndefault:token\n" {
+		t.Errorf("%q", got)
 	}
 }

@@ -29,6 +29,7 @@ type controller struct {
 	group                bool
 	log                  hclog.Logger
 	wake                 chan struct{}
+	runCLI               cliRunner
 	members              map[string]*member
 	created              time.Time   // distinguishes the cache from a later one of the same name
 	retired              atomic.Bool // set by the manager when the record is removed
@@ -52,7 +53,8 @@ type controller struct {
 }
 
 func newController(s *state.State, c *records.Cache) *controller {
-	return &controller{s: s, id: c.ID, group: c.Group, created: c.Created, log: s.Log.Named(c.ID), wake: make(chan struct{}, 1), members: map[string]*member{}, done: make(chan struct{})}
+	return &controller{s: s, id: c.ID, group: c.Group, created: c.Created, runCLI: execCLI(s),
+		log: s.Log.Named(c.ID), wake: make(chan struct{}, 1), members: map[string]*member{}, done: make(chan struct{})}
 }
 
 // trigger requests an immediate reconcile. Any goroutine may call it.

@@ -72,7 +72,7 @@ func (w *world) open() {
 	s := statetest.OpenIn(w.t, w.dir, w.fleet)
 	s.Options.ReplaceAfter = time.Minute
 	w.locked(func() { w.s = s })
-	w.manager = StartManager(s)
+	w.manager = startManager(s, w.runCLI)
 }
 
 func (w *world) locked(f func()) {
@@ -156,7 +156,7 @@ func (w *world) awaitHealthy(what string, nodes int) (primary *fakeServer) {
 // checkOnePrimary is called whenever a server becomes writable. w.mu is held.
 func (w *world) checkOnePrimary(p *fakeServer) {
 	for _, other := range w.servers {
-		if other != p && !p.memcached && p.writable() && other.writable() {
+		if other != p && !p.memcached && !p.cluster && p.writable() && other.writable() {
 			w.t.Errorf("split brain: %s and %s accept writes", p.node, other.node)
 		}
 	}
@@ -228,8 +228,11 @@ func (h *fakeHost) Launch(node string, args ...string) (*machine.Server, error) 
 		return nil, err
 	}
 	p := &fakeServer{w: w, node: node, host: h.id, address: settings["bind"], memcached: settings["engine"] == records.EngineMemcached,
-		loads: 1, sockets: map[string]bool{}, ended: make(chan struct{})}
+		cluster: settings["cluster-enabled"] == "yes", loads: 1, sockets: map[string]bool{}, ended: make(chan struct{})}
 	if old := w.servers[node]; old != nil && old.host == h.id {
+		if p.cluster {
+			p.clusterState, p.follows = old.clusterState, old.follows
+		}
 		if p.offset = old.offset; old.Alive() {
 			w.t.Errorf("%s was started twice", node)
 		}
@@ -291,12 +294,13 @@ func (h *fakeHost) Dial(node string) (net.Conn, error) {
 type fakeServer struct {
 	w                   *world
 	node, host, address string
-	memcached           bool
-	follows             string // the address of its primary; "" if it is one
-	offset, loads       int
-	sockets             map[string]bool
-	ended               chan struct{}
-	kill                sync.Once
+	memcached, cluster  bool
+	clusterState
+	follows       string // the address of its primary; "" if it is one
+	offset, loads int
+	sockets       map[string]bool
+	ended         chan struct{}
+	kill          sync.Once
 }
 
 func (p *fakeServer) reachable() bool { return p != nil && p.Alive() && !p.w.lost[p.host] }
@@ -325,13 +329,19 @@ func (p *fakeServer) execute(words []string) (string, error) {
 	switch words[0] {
 	case "AUTH", "ACL":
 		return "OK", nil
+	case "CLUSTER":
+		return p.clusterCommand(words[1:]), nil
 	case "INFO":
+		group := ""
+		if p.cluster {
+			group = p.clusterInfo()
+		}
 		role := "role:master"
 		if p.follows != "" {
 			link := map[bool]string{true: "up", false: "down"}[p.replicate()]
 			role = fmt.Sprintf("role:slave\r\nmaster_host:%s\r\nmaster_port:6379\r\nmaster_link_status:%s", p.follows, link)
 		}
-		return fmt.Sprintf("%s\r\nmaster_repl_offset:%d\r\nconfig_loads:%d\r\nlease_supported:1", role, p.offset, p.loads), nil
+		return fmt.Sprintf("%s\r\nmaster_repl_offset:%d\r\nconfig_loads:%d\r\nlease_supported:1", group+role, p.offset, p.loads), nil
 	}
 	if err := w.step(p.host); err != nil {
 		return "", err

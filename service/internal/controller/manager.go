@@ -14,7 +14,8 @@ import (
 
 // Manager follows the committed records. API actions never call it: they only change records.
 type Manager struct {
-	s *state.State
+	s      *state.State
+	runCLI cliRunner
 
 	mu          sync.Mutex // guards the fields below
 	controllers map[records.Key]*controller
@@ -23,8 +24,10 @@ type Manager struct {
 
 // StartManager starts a controller for every cache, now and whenever one is created. It must be called before
 // anything else changes records. The controllers stop when s is closed.
-func StartManager(s *state.State) *Manager {
-	m := &Manager{s: s, controllers: map[records.Key]*controller{}}
+func StartManager(s *state.State) *Manager { return startManager(s, execCLI(s)) }
+
+func startManager(s *state.State, runCLI cliRunner) *Manager {
+	m := &Manager{s: s, runCLI: runCLI, controllers: map[records.Key]*controller{}}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	s.Observe(m.committed)
@@ -42,6 +45,7 @@ func StartManager(s *state.State) *Manager {
 
 // add starts a controller. m.mu is held.
 func (m *Manager) add(ctl *controller) {
+	ctl.runCLI = m.runCLI
 	m.controllers[records.Key{Group: ctl.group, Id: ctl.id}] = ctl
 	m.s.Start("controller of "+ctl.id, func() { ctl.run(m.s.Ctx) })
 }

@@ -46,14 +46,14 @@ func (w *world) lifecycle() {
 	w.await("deletion", func() bool { return w.shop() == nil && len(w.servers) == 0 })
 }
 
-func TestLifecycleWithARestartAfterEachStep(t *testing.T) {
+// withRestarts runs a scenario without a crash, and then once per step with a crash of the service after that step.
+func withRestarts(t *testing.T, scenario func(w *world), wantEvents ...string) {
 	steps := 0
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		w.lifecycle()
+		scenario(w)
 		w.locked(func() { steps = w.steps })
-		for _, want := range []string{"Replication group shop created", "Failover from primary node shop-001 to replica node shop-002 completed",
-			"Added cache node shop-003", "Removed cache node shop-002", "Replication group shop deleted"} {
+		for _, want := range wantEvents {
 			if !slices.Contains(events(w.s), want) {
 				t.Errorf("no event %q in %q", want, events(w.s))
 			}
@@ -64,15 +64,60 @@ func TestLifecycleWithARestartAfterEachStep(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newWorld(t)
 				w.locked(func() { w.crashAt = step })
-				w.lifecycle()
+				scenario(w)
 			})
 		})
 	}
 }
 
-func TestMemcachedScaling(t *testing.T) {
+func TestReplicationGroupLifecycle(t *testing.T) {
+	withRestarts(t, (*world).lifecycle, "Replication group shop created", "Failover from primary node shop-001 to replica node shop-002 completed",
+		"Added cache node shop-003", "Removed cache node shop-002", "Replication group shop deleted")
+}
+
+func TestClusterModeLifecycle(t *testing.T) {
+	withRestarts(t, func(w *world) {
+		w.call("CreateReplicationGroup", &api.CreateReplicationGroupInput{ReplicationGroupId: "shop", CacheNodeType: "cache.t4g.micro",
+			ClusterMode: "enabled", ReplicasPerNodeGroup: new(1)})
+		w.awaitCluster("creation", 1)
+		w.locked(func() {
+			w.servers["shop-0001-001"].Kill()
+			w.servers["shop-0001-002"].clusterInfo() // the cluster's election
+		})
+		w.awaitCluster("failover", 1)
+		w.call("ModifyReplicationGroupShardConfiguration", &api.ModifyReplicationGroupShardConfigurationInput{ReplicationGroupId: "shop",
+			NodeGroupCount: 2, ApplyImmediately: true})
+		w.awaitCluster("scale-out", 2)
+		w.call("ModifyReplicationGroupShardConfiguration", &api.ModifyReplicationGroupShardConfigurationInput{ReplicationGroupId: "shop",
+			NodeGroupCount: 1, NodeGroupsToRemove: []string{"0001"}, ApplyImmediately: true})
+		w.awaitCluster("scale-in", 1)
+	}, "Failover from primary node shop-0001-001 to replica node shop-0001-002 completed")
+}
+
+// TestNodeChangesOwner: a server keeps running while its cache cluster becomes a group, and a cluster again.
+func TestNodeChangesOwner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
+		standalone := func() bool {
+			c := w.s.Clusters().Rows["solo"]
+			return c != nil && c.Status == records.StatusAvailable && w.shop() == nil && len(w.servers) == 1
+		}
+		w.call("CreateCacheCluster", &api.CreateCacheClusterInput{CacheClusterId: "solo", Engine: "redis", CacheNodeType: "cache.t4g.micro"})
+		w.await("creation", standalone)
+		w.call("CreateReplicationGroup", &api.CreateReplicationGroupInput{ReplicationGroupId: "shop", PrimaryClusterId: "solo", NumCacheClusters: new(2)})
+		primary := w.awaitHealthy("conversion", 2)
+		w.call("DeleteReplicationGroup", &api.DeleteReplicationGroupInput{ReplicationGroupId: "shop", RetainPrimaryCluster: new(true)})
+		w.await("retention", standalone)
+		w.locked(func() {
+			if primary.node != "solo" || !primary.Alive() || len(w.launches) != 2 {
+				t.Errorf("%s is alive: %t, after %d launches", primary.node, primary.Alive(), len(w.launches))
+			}
+		})
+	})
+}
+
+func TestMemcachedLifecycle(t *testing.T) {
+	withRestarts(t, func(w *world) {
 		serving := func(nodes int) func() bool {
 			return func() bool {
 				c := w.s.Clusters().Rows["items"]

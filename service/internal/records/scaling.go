@@ -35,6 +35,6 @@ type Activity struct {
 
 func (a Activity) When() time.Time { return a.StartTime }
 
-func (t *ScalableTarget) Id() string {
+func (t *ScalableTarget) ID() string {
 	return strings.ReplaceAll(strings.TrimPrefix(t.ScalableDimension, "elasticache:"), ":", ".") + "." + t.ResourceId[strings.IndexByte(t.ResourceId, '/')+1:]
 }

@@ -95,7 +95,7 @@ func (s *State) with(v records.View) *State {
 func Open(o Options, here *machine.Local, fleet Fleet) (_ *State, err error) {
 	s := &State{Options: o, Log: o.Log, Local: here, Fleet: fleet, Observed: &Observed{}, tasks: &tasks{}, notifications: make(chan notification, 1000)}
 	s.Ctx, s.tasks.stop = context.WithCancel(context.Background())
-	s.sender = &subscriber.Sender{Signer: sync.OnceValues(s.signer), Allowed: s.AllowedSubscribers, Log: s.Log, Pauses: subscriber.DefaultPauses}
+	s.sender = &subscriber.Sender{Signer: s.sharedSigner(), Allowed: s.AllowedSubscribers, Log: s.Log, Pauses: subscriber.DefaultPauses}
 	s.CA = &ca.Authority{Dir: o.Dir, Publish: s.replicateFiles}
 	if err := os.MkdirAll(s.NodeDir(""), 0o700); err != nil {
 		return nil, err

@@ -17,6 +17,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/cachesrv/cachesrv/config/replacing"
@@ -161,9 +162,7 @@ func (s *State) signer() (*subscriber.Signer, error) {
 		if err := replacing.File(path, string(pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)})), 0o600); err != nil {
 			return nil, err
 		}
-		if err := s.replicateFiles(signingCert, signingKey); err != nil {
-			return nil, err
-		}
+
 	}
 	der, err := ca.ReadPEM(path)
 	if err != nil {
@@ -176,4 +175,16 @@ func (s *State) signer() (*subscriber.Signer, error) {
 // ServeSigning responds with the public certificate.
 func (s *State) ServeSigning(w http.ResponseWriter, r *http.Request) {
 	http.ServeFile(w, r, filepath.Join(s.Options.Dir, signingCert))
+}
+
+// sharedSigner returns a function that loads the signing key once, and replicates it until that has succeeded.
+func (s *State) sharedSigner() func() (*subscriber.Signer, error) {
+	load := sync.OnceValues(s.signer)
+	return func() (*subscriber.Signer, error) {
+		signer, err := load()
+		if err == nil && s.Fleet != nil && s.Files().Rows[signingKey] == nil {
+			err = s.replicateFiles(signingCert, signingKey)
+		}
+		return signer, err
+	}
 }
