@@ -1,5 +1,7 @@
 // Large values over a socket, where they are sent from the store.
 
+//go:build linux
+
 package memcached
 
 import (

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/core/vfs/faults"
 )
 
 // largeValue returns about 200 KB that differ for each seed and at each position.
@@ -44,10 +45,23 @@ func TestLargeRepliesAmongOthers(t *testing.T) {
 
 // A reply that waits for a slow reader keeps the value as it was, whatever happens to the item and its block.
 func TestLargeReplyOutlivesItsItem(t *testing.T) {
-	r := newRig(t, core.Options{})
+	r := newRig(t, core.Options{Policy: "allkeys-lru"})
 	address, old, other := r.listen(), largeValue("a"), largeValue("b")
 	writer := dial(t, address)
-	for _, change := range [][]string{{"SET", "k", other}, {"SETRANGE", "k", "0", other}, {"DEL", "k"}} {
+	for _, change := range []func(){
+		func() { writer.expect("+OK\r\n", "SET", "k", other) },
+		func() { writer.expect(":"+strconv.Itoa(len(other))+"\r\n", "SETRANGE", "k", "0", other) },
+		func() { writer.expect(":1\r\n", "DEL", "k") },
+		func() { // eviction
+			r.store.SetMaxMemory(1)
+			tx := r.store.NewTx()
+			tx.Enter()
+			tx.Trim()
+			tx.Leave()
+			r.store.SetMaxMemory(0)
+			writer.expect(":0\r\n", "EXISTS", "k")
+		},
+	} {
 		writer.expect("+OK\r\n", "SET", "k", old)
 		slow := dial(t, address)
 		slow.expect("+PONG\r\n", "PING")
@@ -61,13 +75,27 @@ func TestLargeReplyOutlivesItsItem(t *testing.T) {
 				time.Sleep(100 * time.Microsecond)
 			}
 		}
-		writer.pipeline(request(change...))
-		if line, err := writer.r.ReadString('\n'); err != nil || line[0] == '-' {
-			t.Fatal(change[0], line, err)
-		}
+		change()
 		writer.expect("+OK\r\n", "SET", "j", other) // may take over the block
 		for range gets {
 			slow.expect(bulk(old))
 		}
 	}
+}
+
+// A large reply must not take the acknowledgement of an earlier write past the reply barrier.
+func TestLargeReplyWaitsBehindAnUnsyncedWrite(t *testing.T) {
+	l := mustStart(t, t.TempDir(), "appendfsync", "always")
+	c, v := dial(t, l.address), largeValue("a")
+	c.expect("+OK\r\n", "SET", "k", v)
+	conn, entered := c.serverSide(l.rig), make(chan struct{})
+	gate, open := latch(t)
+	l.disk.Add(&faults.Rule{Op: faults.Sync, Once: true, Wait: func() { close(entered); <-gate }})
+	c.pipeline(request("SET", "slow", "1"), request("GET", "k"))
+	receive(t, "the Sync", entered)
+	if sent := conn.Stats().BytesOut; sent > int64(len(v)/20) {
+		t.Errorf("%d bytes were sent before the write was synced", sent)
+	}
+	open()
+	c.expect("+OK\r\n" + bulk(v))
 }

@@ -48,16 +48,7 @@ func classOf(n int) (class, size int) {
 	return 4*(shift+2-minShift) + steps - 4, steps << shift
 }
 
-// Size returns the capacity of the buffer that Get returns for n bytes: at most a quarter more.
-func Size(n int) int {
-	if n < MinSize || n > MaxSize {
-		return n
-	}
-	_, size := classOf(n)
-	return size
-}
-
-// Get returns an empty buffer with a capacity of Size(n). Its spare capacity holds the bytes of previous users.
+// Get returns an empty buffer with room for n bytes, or up to a quarter more. It may hold the bytes of previous users.
 func (p *Pool) Get(n int) []byte {
 	if n < MinSize || n > MaxSize {
 		return make([]byte, 0, n)
@@ -105,13 +96,6 @@ func (p *Pool) Put(b []byte) bool {
 		time.AfterFunc(sweepEvery, p.sweep)
 	}
 	return true
-}
-
-// Idle returns the number of bytes that the pool holds.
-func (p *Pool) Idle() int {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.idle
 }
 
 // sweep releases the buffers that were not needed since the last sweep. It reschedules itself until the pool is empty.

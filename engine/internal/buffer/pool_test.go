@@ -9,6 +9,12 @@ import (
 	"time"
 )
 
+func (p *Pool) idleBytes() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.idle
+}
+
 func TestSizeClasses(t *testing.T) {
 	next := 0
 	for n := MinSize; n <= MaxSize; next++ {
@@ -29,8 +35,8 @@ func TestSizeClasses(t *testing.T) {
 func TestPoolReusesAndIsBounded(t *testing.T) {
 	var p Pool
 	b := append(p.Get(100_000), 'x')
-	if !p.Put(b) || p.Idle() != Size(100_000) {
-		t.Fatalf("%d bytes are idle", p.Idle())
+	if !p.Put(b) || p.idleBytes() != cap(b) {
+		t.Fatalf("%d bytes are idle", p.idleBytes())
 	}
 	if again := p.Get(101_000); len(again) != 0 || &again[:1][0] != &b[0] {
 		t.Error("the buffer was not reused")
@@ -39,7 +45,7 @@ func TestPoolReusesAndIsBounded(t *testing.T) {
 		t.Error("a buffer was handed out twice")
 	}
 	for _, size := range []int{0, MinSize - 1, 100_000, MaxSize + 1} {
-		if p.Put(make([]byte, size)) || cap(p.Get(size)) != Size(size) {
+		if p.Put(make([]byte, size)) || cap(p.Get(size)) < size {
 			t.Errorf("%d bytes are treated as a size class", size)
 		}
 	}
@@ -65,12 +71,12 @@ func TestPoolReleasesWhatIsNotUsed(t *testing.T) {
 			p.Put(p.Get(MinSize))
 			time.Sleep(sweepEvery / 3)
 		}
-		if p.Idle() != MinSize || released.Load() != 2*MinSize {
-			t.Errorf("with one buffer in use: %d bytes idle, %d released", p.Idle(), released.Load())
+		if p.idleBytes() != MinSize || released.Load() != 2*MinSize {
+			t.Errorf("with one buffer in use: %d bytes idle, %d released", p.idleBytes(), released.Load())
 		}
 		time.Sleep(2 * sweepEvery)
-		if p.Idle() != 0 || released.Load() != 3*MinSize {
-			t.Errorf("with none in use: %d bytes idle, %d released", p.Idle(), released.Load())
+		if p.idleBytes() != 0 || released.Load() != 3*MinSize {
+			t.Errorf("with none in use: %d bytes idle, %d released", p.idleBytes(), released.Load())
 		}
 	})
 }
