@@ -22,6 +22,7 @@ func persistRows() []Row {
 		works("dbfilename", Text("file name", dbFileName), "dump.rdb", "File name of the snapshot, in dir.").guarded(),
 		works("rdbchecksum", Bool(), "yes", "Write a checksum at the end of snapshots, and check it when one is loaded.").fixed(),
 		works("rdb-version", rdbVersion{}, "10", "Format version of snapshots: redis-server 7.0 reads 10, 7.2 up to 11, 7.4 up to 12; valkey-server reads up to 11, and from 9.0 on also 80. A snapshot with hash fields that expire has 12 or 80. With 80, `DUMP` writes such hashes for Valkey too. `MIGRATE` and replicas negotiate the format, except that a Redis 7.4 replica needs 12."),
+		works("rdb-skip-unknown-modules", Bool(), "no", "Skip and log keys of unknown module types when loading a snapshot or a full sync, instead of refusing it. The next snapshot no longer contains them."),
 		works("rdb-save-incremental-fsync", Bool(), "yes", "Flush a snapshot to disk incrementally while it is written."),
 		works("rdb-key-save-delay", Int(math.MinInt32, i32), "0", "Delay snapshots by this many microseconds per key; a negative value -N means one microsecond per N keys (for testing)."),
 		works("key-load-delay", Int(math.MinInt32, i32), "0", "Delay loading by this many microseconds per key; a negative value -N means one microsecond per N keys (for testing)."),

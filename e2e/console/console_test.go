@@ -66,6 +66,7 @@ func testRedis(b *browser) {
 	for _, words := range [][]string{
 		{"set", "user:1:name", "ann"}, {"set", "user:2:name", "bob"}, {"set", "page:" + evil, evil}, {"set", "bin:\x00\xff\"'", "\x00\x01"}, {"hset", "user:1:cart", "apples", "3", evil, evil},
 		{"rpush", "queue", "first", "second"}, {"sadd", "tags", "red"}, {"zadd", "board", "17", "ann"}, {"xadd", "events", "1-1", "kind", "login"}, {"client", "setname", "the-test"},
+		{"json.set", "doc", "$", `{"name":` + strconv.Quote(evil) + `}`}, {"json.set", "bulk", "$", `{"blob":"` + strings.Repeat("x", 600<<10) + `"}`},
 	} {
 		if r := c.Do(words...); r.IsError() {
 			b.Fatal(words, r)
@@ -89,6 +90,7 @@ func testRedis(b *browser) {
 	}
 	for key, texts := range map[string][]string{
 		"user:1:cart": {"apples", "3", evil}, "page:" + evil: {evil}, "bin:\x00\xff\"'": {`\x00\x01`}, "queue": {"first", "second"}, "tags": {"red"}, "board": {"ann", "17"}, "events": {"1-1", "kind: login"}, "nosuch": {"There is no such key"},
+		"doc": {"object", `"name": ` + strconv.Quote(evil)}, "bulk": {`$["blob"]`, "string", "Only the first part"},
 	} {
 		b.open(at + "key?key=" + url.QueryEscape(key))
 		b.sees(texts...)

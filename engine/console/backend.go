@@ -56,7 +56,8 @@ type item struct {
 	keyRow
 	Facts  [][2]string
 	Parts  table
-	More   bool // there is more than Parts shows
+	Text   string // shown instead of Parts, if it is set
+	More   bool   // there is more than Parts or Text shows
 	Exists bool
 }
 

@@ -200,6 +200,9 @@ func (s *redisServer) read(db int, key string) (item, error) {
 		return item{}, err
 	}
 	it := item{keyRow: keyRowOf(key, about), Exists: about[0].Text != "none"}
+	if it.Type == jsonType {
+		return s.readJSON(it)
+	}
 	how, known := contents[it.Type]
 	if !known {
 		return it, nil

@@ -11,6 +11,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/geos"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/hashes"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/hyperloglog"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/json"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/lists"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/sets"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/streams"
@@ -32,6 +33,7 @@ func families() []command.Family {
 		geos.Family(),
 		bitmaps.Family(),
 		hyperloglog.Family(),
+		json.Family(),
 	}
 }
 

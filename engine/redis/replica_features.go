@@ -25,8 +25,12 @@ const (
 	featureProducers
 	featureNack
 	featureValkey9
+	featureJSON
 
-	allFeatures = featureValkey9<<1 - 1
+	allFeatures = featureJSON<<1 - 1
+
+	// moduleFeatures depend on a module, which no handshake reveals.
+	moduleFeatures = featureJSON
 )
 
 // needs names the oldest servers that have one feature.
@@ -46,6 +50,8 @@ func (f features) needs() string {
 		return "Redis 8.6 with repl-rdb-channel on"
 	case featureNack:
 		return "Redis 8.8 with repl-rdb-channel on"
+	case featureJSON:
+		return "a JSON module"
 	}
 	return "Valkey 9"
 }
@@ -104,6 +110,9 @@ type peerNote struct {
 	// Redis 8 does not announce its minor version, but refuses an RDB file newer than its own. So after a cut it gets a
 	// full sync with the version that brought the command; acknowledging that proves that it has the command too.
 	loads int
+
+	// Likewise, loading a full sync with a module's values shows that a replica has the module.
+	modules features
 }
 
 // peerNotes holds them by the address of the replica.
@@ -138,6 +147,10 @@ func (p *peerNotes) set(name string, note peerNote) {
 func (l *replicaLink) negotiate() {
 	l.note = l.e.replicas.peers.get(l.name())
 	l.dialect = l.e.dialectOf(l.wish, l.note.loads)
+	l.dialect.features |= l.note.modules
+	if l.wish.versioned && !l.wish.timed {
+		l.e.shared.ValkeyReplicas.Store(true)
+	}
 	if l.dialect.features != allFeatures && l.wish.port != 0 {
 		l.filter = &streamFilter{allowed: l.dialect.features}
 	}
@@ -156,7 +169,7 @@ func (l *replicaLink) understands(piece []byte) bool {
 	if l.pace.Swap(paceNone) == paceNone {
 		return false
 	}
-	note := peerNote{cut: true, loads: l.note.loads}
+	note := peerNote{cut: true, loads: l.note.loads, modules: l.note.modules | missing&moduleFeatures}
 	switch {
 	case l.wish.redis8 && missing == featureProducers:
 		note.loads = producersVersion

@@ -3,6 +3,7 @@
 package redis
 
 import (
+	"bytes"
 	"encoding/binary"
 
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
@@ -139,6 +140,9 @@ func commandFeature(name []byte) features {
 		return featureNack
 	case "DELIFEQ":
 		return featureValkey9
+	}
+	if bytes.HasPrefix(name, []byte("JSON.")) {
+		return featureJSON
 	}
 	return 0
 }

@@ -240,8 +240,8 @@ func (l *replicaLink) end() *changelog.Reader {
 // acknowledged is told by the replica, on its loop. The first time after a snapshot between marks it says that it has found the end of it.
 func (l *replicaLink) acknowledged(written, synced uint64) {
 	l.acked.Store(int64(l.e.clock()))
-	if l.answers.Add(1) == 1 && l.note.loads > 0 && !l.conn.Killed() && l.phase.Load() >= phaseLoading {
-		l.e.replicas.peers.set(l.name(), peerNote{loads: l.note.loads}) // it has loaded that version
+	if l.answers.Add(1) == 1 && (l.note.loads > 0 || l.note.modules != 0) && !l.conn.Killed() && l.phase.Load() >= phaseLoading {
+		l.e.replicas.peers.set(l.name(), peerNote{loads: l.note.loads, modules: l.note.modules}) // it has loaded them
 	}
 	reader := l.reader.Load()
 	if reader == nil {

@@ -111,6 +111,9 @@ func (c *fullCopy) receive(t *psync.Transfer) error {
 
 // told is asked before there are keys: used-mem is what they take where they come from.
 func (c *fullCopy) told(name, value string) error {
+	if name == "redis-ver" || name == "valkey-ver" {
+		c.l.valkey = name == "valkey-ver"
+	}
 	if name == "repl-stream-db" {
 		if db, err := strconv.Atoi(value); err == nil && db < c.l.e.store.Databases() {
 			c.db = db

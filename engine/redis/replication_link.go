@@ -59,6 +59,7 @@ type link struct {
 	comes atomic.Bool                 // it does
 
 	refusal atomic.Pointer[string] // why a full sync from this primary is refused; nil: it is not
+	valkey  bool                   // the last full sync was written by Valkey; belongs to the link's goroutine
 	repairs syncTry                // full syncs after writes that could not be applied
 
 	tries int    // without success since the last one

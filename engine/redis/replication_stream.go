@@ -28,7 +28,7 @@ func (l *link) stream(conn *psync.Conn) error {
 	s.to.Seen, s.to.Counts = s.seen, true
 	l.ran.Store(s.to.From(conn.RemoteAddr()))
 	s.to.Idle = func(from, to int64) { s.gaps = append(s.gaps, changelog.Gap{From: uint64(from), To: uint64(to)}) }
-	s.to.Strict = true
+	s.to.Strict, s.to.c.FromValkey = true, l.valkey
 	l.read.Store(pos)
 	if err := l.sendAck(conn); err != nil { // before anybody sees the link up: for the primary the replica is online from then on
 		return err

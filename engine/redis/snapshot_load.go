@@ -3,6 +3,7 @@
 package redis
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"runtime"
@@ -36,6 +37,7 @@ type loader struct {
 
 	keys, gone atomic.Int64 // stored; left out since they have expired
 	odds       atomic.Int64 // that odd was told of
+	skipped    atomic.Int64 // keys of unknown modules
 	announced  int64        // keys that tables were prepared for
 }
 
@@ -71,6 +73,9 @@ func (l *loader) load(r io.Reader) (rest io.Reader, err error) {
 	}
 	if libs := l.libs; !l.beside && libs != e.scripts.functions.load() {
 		_ = e.scripts.functions.change(func(*librarySet) (*librarySet, error) { return libs, nil })
+	}
+	if n := l.skipped.Load(); n > 0 {
+		e.log.Warn("Keys of unknown modules were skipped, and will be missing from the next snapshot", "keys", n)
 	}
 	if !l.beside {
 		l.records.enterAndInstall()
@@ -181,6 +186,25 @@ func (l *loader) odd(key, what string) {
 // mostOdd is how many lines of the log one snapshot gets for that.
 const mostOdd = 20
 
+// check validates a module value. With rdb-skip-unknown-modules it also passes those of unknown types, for skip.
+func (l *loader) check(f *rdb.Reader) (size int64, err error) {
+	size, err = l.e.table.types.Check(f)
+	if errors.Is(err, rdb.ErrUnsupported) && f.Kind == rdb.KindModule2 && l.e.settings.Bool("rdb-skip-unknown-modules") {
+		return rdb.WellFormed(f)
+	}
+	return size, err
+}
+
+// skip logs a key that is not loaded.
+func (l *loader) skip(db int, key []byte, module string) {
+	switch n := l.skipped.Add(1); {
+	case n <= mostOdd:
+		l.e.log.Warn("Skipping a key of an unknown module", "key", command.CString(key, 200), "db", db, "module", module)
+	case n == mostOdd+1:
+		l.e.log.Warn("Further warnings of this kind are suppressed")
+	}
+}
+
 func (l *loader) module(name string) error {
 	l.e.log.Warn("Skipping auxiliary data of an unsupported module in the snapshot", "module", name)
 	return nil
@@ -197,7 +221,7 @@ func (l *loader) work() {
 			panic(r) // for the log
 		}
 	}()
-	d := rdb.Decoder{Extensions: l.e.table.types.Check}
+	d := rdb.Decoder{Extensions: l.check}
 	var b keyBatch
 	c := l.e.hand()
 	c.Tx.Cause = core.CauseLoad
@@ -241,10 +265,13 @@ func (l *loader) store(c *client, d *rdb.Decoder, b *keyBatch, chunk *rdb.Chunk,
 			}
 		}
 		slow.count()
-		rec.DB = l.place(rec.DB)
+		db := rec.DB
+		rec.DB = l.place(db)
 		switch {
 		case rec.ExpireAt != 0 && c.Tx.Due(rec.ExpireAt):
 			gone++
+		case d.Type() == rdb.Module && l.e.table.types.Reading(d) == nil:
+			l.skip(db, rec.Key, d.Fields().Module.Name)
 		case b.takes(c, d, &rec):
 		default:
 			if err := l.put(c, d, &rec); err != nil {

@@ -1,10 +1,11 @@
-// Snapshots that announce other numbers of keys than they have.
+// Snapshots that announce other numbers of keys than they have, or hold keys of unknown modules.
 
 package redis
 
 import (
 	"bytes"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core"
@@ -45,4 +46,26 @@ func TestAnnouncedNumbersAreNotBelieved(t *testing.T) {
 			t.Errorf("%d announced: %d bytes of tables, %d at most in all", announced, m.Tables, m.Peak)
 		}
 	}
+}
+
+func TestKeysOfUnknownModulesAreSkippedOnRequest(t *testing.T) {
+	from := newRig(t, core.Options{})
+	from.client().want("+OK\r\n", "set", "plain", "v")
+	from.client().want("+OK\r\n", "json.set", "foreign", "$", "[]")
+	var known, unknown rdb.Writer
+	known.BeginModule(rdb.ModuleType{Name: "ReJSON-RL", Version: 3})
+	unknown.BeginModule(rdb.ModuleType{Name: "graphdata", Version: 3})
+	file := bytes.Replace(from.snapshot(), known.Out[1:], unknown.Out[1:], 1)
+	clear(file[len(file)-8:]) // no checksum
+
+	err := newRig(t, core.Options{}).e.loadSnapshot(bytes.NewReader(file), int64(len(file)))
+	if err == nil || !strings.Contains(err.Error(), `key "foreign": a value of the module type graphdata`) {
+		t.Errorf("without the setting: %v", err)
+	}
+	to := newRig(t, core.Options{})
+	to.setting("rdb-skip-unknown-modules", "yes")
+	if err := to.e.loadSnapshot(bytes.NewReader(file), int64(len(file))); err != nil {
+		t.Fatal(err)
+	}
+	to.client().want("*1\r\n$5\r\nplain\r\n", "keys", "*")
 }

@@ -101,7 +101,7 @@ func unsupported(kind Kind, r *reader) string {
 	if kind != KindModule2 {
 		return "unknown value type " + strconv.Itoa(int(kind))
 	}
-	return "a value of the module type " + moduleName(r.length()) + ", which is not supported"
+	return "a value of the module type " + moduleName(r.length()) + ", which is not supported; set rdb-skip-unknown-modules to load a snapshot without such keys"
 }
 
 // Fields returns a reader at the first field of the open module value or array. It is valid until the next call.

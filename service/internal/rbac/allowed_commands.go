@@ -38,6 +38,10 @@ var clientCommands = strings.Fields(`
 
 	pfadd pfcount pfmerge
 
+	json.arrappend json.arrindex json.arrinsert json.arrlen json.arrpop json.arrtrim json.clear json.debug|help
+	json.debug|memory json.del json.forget json.get json.merge json.mget json.mset json.numincrby json.nummultby
+	json.numpowby json.objkeys json.objlen json.resp json.set json.strappend json.strlen json.toggle json.type
+
 	blmove blmpop blpop brpop brpoplpush lindex linsert llen lmove lmpop lpop lpos lpush lpushx lrange lrem lset ltrim
 	rpop rpoplpush rpush rpushx
 

@@ -19,6 +19,7 @@ type Context struct {
 	Told         bool // the journal already has everything about the current command
 	Unheard      bool // changes cause no keyspace events: the client migrates slots
 	DenyBlocking bool // a blocking command replies at once, as if it had timed out
+	FromValkey   bool // the commands are the replication stream of a Valkey primary
 
 	// These are valid only while a request runs.
 	W        *engine.Worker

@@ -33,6 +33,10 @@ type Server struct {
 
 	Events        Events
 	ExpiredFields atomic.Int64
+
+	// ValkeyReplicas is set once a Valkey replica has connected, before its sync. From then on, families replicate
+	// commands that Valkey runs differently by their result.
+	ValkeyReplicas atomic.Bool
 }
 
 // Init looks up the settings that handlers read.
