@@ -66,6 +66,32 @@ func TestImportsRunOneWay(t *testing.T) {
 	}
 }
 
+// redisLayers says which of the packages in engine/redis/internal each of them may import. None imports the engine.
+var redisLayers = map[string][]string{
+	"command":     {},
+	"scriptstore": {"command"},
+	"introspect":  {"command"},
+	"migrate":     {"command"},
+	"snapshot":    {"command", "scriptstore"},
+	"replication": {"command", "scriptstore", "snapshot"},
+	"clusternode": {"command", "snapshot", "replication", "types/generic"},
+}
+
+func TestRedisLayers(t *testing.T) {
+	const engine = module + "/engine/redis"
+	for name, may := range redisLayers {
+		out, err := exec.Command("go", "list", "-f", `{{join .Imports " "}}`, engine+"/internal/"+name).Output()
+		if err != nil {
+			t.Fatalf("go list %s: %v", name, err)
+		}
+		for _, path := range strings.Fields(string(out)) {
+			if layer, internal := strings.CutPrefix(path, engine+"/internal/"); path == engine || internal && !contains(may, layer) {
+				t.Errorf("%s imports %s", name, path)
+			}
+		}
+	}
+}
+
 func contains(list []string, word string) bool {
 	for _, w := range list {
 		if w == word {

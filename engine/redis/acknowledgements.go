@@ -53,19 +53,9 @@ func (a acks) appendTo(out []byte) []byte {
 // acks counts who has a position, or has it on disk.
 func (e *Engine) acks(pos uint64, safe bool) (n acks) {
 	if safe {
-		n.local = int64(min(1, e.changelog.Acknowledged(changelog.File, pos, true)))
+		n.local = int64(min(1, e.repl.Changes.Acknowledged(changelog.File, pos, true)))
 	}
-	r := &e.replicas
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, l := range r.list {
-		if l.phase.Load() != phaseOnline {
-			continue
-		}
-		if reader := l.reader.Load(); safe && reader.Synced() >= pos || !safe && reader.Written() >= pos {
-			n.replicas++
-		}
-	}
+	n.replicas = e.repl.Primary.CountAcks(pos, safe)
 	return n
 }
 
@@ -80,11 +70,11 @@ func (c *client) lastChange() uint64 {
 // awaitAcks blocks the client until there are enough, and has the replicas say at once what they have.
 func (c *client) awaitAcks(need acks, safe bool, ms int64) {
 	c.block(ms, "")
-	b, r := c.waiter(), &c.e.replicas
+	b, r := c.waiter(), &c.e.repl.Primary
 	w := ackWait{need, safe, b.pos, b, b.turn.Load()}
-	r.waits.add(w)
+	c.e.ackWaits.add(w)
 	if need.replicas > 0 {
-		r.ask(w.pos)
+		r.RequestAcks(w.pos)
 	}
 	w.try(c.e) // they may have come meanwhile
 }
@@ -120,29 +110,13 @@ func (w ackWait) end() bool {
 	return true
 }
 
-// ask puts the question into the stream, unless it stands there behind a position already.
-func (r *replicas) ask(pos uint64) {
-	for r.fed.Load() {
-		asked := r.asked.Load()
-		if asked > pos {
-			return
-		}
-		if at := r.e.changelog.End() + 1; r.asked.CompareAndSwap(asked, at) {
-			if !r.e.changelog.Say([]byte("REPLCONF"), []byte("GETACK"), []byte("*")) {
-				r.asked.CompareAndSwap(at, asked) // or nobody would ask when that is possible again
-			}
-			return
-		}
-	}
-}
-
 // acknowledged ends the waits of those that have enough by now.
-func (r *replicas) acknowledged() {
-	r.waits.mu.Lock()
-	r.waits.tidy()
-	list := slices.Clone(r.waits.list)
-	r.waits.mu.Unlock()
+func (e *Engine) acknowledged() {
+	e.ackWaits.mu.Lock()
+	e.ackWaits.tidy()
+	list := slices.Clone(e.ackWaits.list)
+	e.ackWaits.mu.Unlock()
 	for _, w := range list {
-		w.try(r.e)
+		w.try(e)
 	}
 }

@@ -12,7 +12,7 @@ import (
 // TestWaitsInVainLeaveNothing: without replicas nobody ever acknowledges anything, and applications call WAIT all the same.
 func TestWaitsInVainLeaveNothing(t *testing.T) {
 	r := newBlockRig(t, core.Options{})
-	waits := &r.e.replicas.waits
+	waits := &r.e.ackWaits
 	for range 100 {
 		a := r.block("a", "wait 1 0")
 		r.do("p", fmt.Sprint("client unblock ", a.conn.ID), ":1\r\n")

@@ -22,6 +22,8 @@ import (
 	"github.com/cachesrv/cachesrv/core/vfs/faults"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/redis/backup"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/scriptstore"
 )
 
 // logged is an engine with an append-only file in a directory, over a disk that may fail.
@@ -153,10 +155,10 @@ func TestLogHoldsEverything(t *testing.T) {
 func TestRewrittenCommandsHaveTheFunctionsOfTheirMoment(t *testing.T) {
 	r := newRig(t, core.Options{})
 	r.client().want("$1\r\nl\r\n", "function", "load", "#!lua name=l\nredis.register_function('f', function() return 7 end)")
-	loaded := r.e.scripts.functions.load()
-	r.e.scripts.functions.set.Store(noLibraries)
+	loaded := r.e.scripts.functions.Load()
+	r.e.scripts.functions.Set.Store(scriptstore.NoLibraries)
 	var base bytes.Buffer
-	if err := r.e.writeCommands(context.Background(), &base, func() { r.e.scripts.functions.set.Store(loaded) }); err != nil {
+	if err := r.e.snapshots.WriteCommands(context.Background(), &base, func() { r.e.scripts.functions.Set.Store(loaded) }); err != nil {
 		t.Fatal(err)
 	}
 	if n := strings.Count(base.String(), "#!lua name=l"); n != 1 {
@@ -634,8 +636,8 @@ func TestGateOfALog(t *testing.T) {
 	c, other := dial(t, l.address), dial(t, l.address)
 	for i := range 20 {
 		c.expect("+OK\r\n", "set", "k", strings.Repeat("v", i))
-		if log := l.e.data.Log(); log.Synced() < l.e.changelog.End() {
-			t.Fatalf("acknowledged at %d, synced is %d", l.e.changelog.End(), log.Synced())
+		if log := l.e.data.Log(); log.Synced() < l.e.repl.Changes.End() {
+			t.Fatalf("acknowledged at %d, synced is %d", l.e.repl.Changes.End(), log.Synced())
 		}
 	}
 	entered := make(chan struct{})
@@ -644,8 +646,8 @@ func TestGateOfALog(t *testing.T) {
 	io.WriteString(c, request("set", "slow", "1"))
 	receive(t, "the Sync", entered)
 	other.expect("$1\r\n1\r\n", "get", "slow") // others may read what is not safe yet
-	pos := l.e.changelog.End()
-	if v := (replyGate{file: l.e.data.Log(), group: &membership{}}).Reach(pos); v != engine.Shut {
+	pos := l.e.repl.Changes.End()
+	if v := (replication.ReplyGate{File: l.e.data.Log(), Group: &replication.Group{}}).Reach(pos); v != engine.Shut {
 		t.Errorf("verdict %d while the disk has not answered", v)
 	}
 	c.SetReadDeadline(time.Now().Add(20 * time.Millisecond))
@@ -655,7 +657,7 @@ func TestGateOfALog(t *testing.T) {
 	c.SetReadDeadline(time.Now().Add(longestWait))
 	open()
 	c.expect("+OK\r\n")
-	if v := (replyGate{file: l.e.data.Log(), group: &membership{}}).Reach(pos); v != engine.Open {
+	if v := (replication.ReplyGate{File: l.e.data.Log(), Group: &replication.Group{}}).Reach(pos); v != engine.Open {
 		t.Errorf("verdict %d when it is safe", v)
 	}
 	bad := faults.BadSync("*.incr.aof")

@@ -53,7 +53,7 @@ type Applier struct {
 
 // NewApplier makes one for a stream of which everything before a position has been done.
 func (e *Engine) NewApplier(applied int64) *Applier {
-	c := e.hand()
+	c := e.internalClient()
 	e.authorize(c)
 	c.Tx.Replay(true)
 	return &Applier{c: c, Result: replay.Result{Applied: applied}}
@@ -144,7 +144,7 @@ func (a *Applier) ends(cmd *command.Row, request int) {
 }
 
 func (a *Applier) show(cmd *command.Row) {
-	if a.Counts && a.c.e.alert.Load()&alertMonitor != 0 {
+	if a.Counts && a.c.e.alert.Load()&command.AlertMonitor != 0 {
 		a.c.show(cmd, "", false)
 	}
 }
@@ -212,7 +212,7 @@ func (a *Applier) one(r *replay.Command) error {
 	var cmd *command.Row
 	var err error
 	if len(r.Words) > 0 {
-		cmd, err = t.recorded(r.Words)
+		cmd, err = t.Recorded(r.Words)
 	}
 	// Empty lines stand for the gaps in a primary's append-only file, and must become gaps in this server's too.
 	if len(r.Words) == 0 || err != nil && a.Strict && aboutSlots(r.Words) {
@@ -235,12 +235,12 @@ func (a *Applier) one(r *replay.Command) error {
 	c.Args = r.Words
 	size := int(r.To - r.From)
 	switch {
-	case cmd == t.multi:
+	case cmd == t.Multi:
 		a.group = c.e.transactions.Get().(*transaction)
 		c.multi = a.group
 		a.ends(cmd, size)
 		return nil
-	case cmd == t.exec:
+	case cmd == t.Exec:
 		began := c.run.start
 		err = a.exec(r.From)
 		c.Args, c.run.start = r.Words, began // EXEC's own time is that of all
@@ -346,32 +346,32 @@ func (a *Applier) exec(at int64) error {
 
 // all runs the commands of a transaction. Everything that they need is locked.
 func (a *Applier) all(t *transaction, at int64) (wrong error) {
-	c, rest := a.c, t.words
-	t.running = true
+	c, rest := a.c, t.Words
+	t.Running = true
 	c.Tx.BeginGroup()
-	for _, q := range t.requests {
-		a.begins(q.cmd)
-		c.Args, c.Cmd, rest = rest[:q.words:q.words], q.cmd, rest[q.words:]
-		c.findKeys(q.cmd)
+	for _, q := range t.Requests {
+		a.begins(q.Cmd)
+		c.Args, c.Cmd, rest = rest[:q.Words:q.Words], q.Cmd, rest[q.Words:]
+		c.findKeys(q.Cmd)
 		c.W.Out = c.W.Out[:0]
-		if err := c.perform(q.cmd); err != nil {
+		if err := c.perform(q.Cmd); err != nil {
 			if a.Strict {
-				wrong = failedAt(at, q.cmd, err)
+				wrong = failedAt(at, q.Cmd, err)
 				break
 			}
-			if a.fails(at, q.cmd, err); q.cmd.Flags&command.MustApply != 0 {
+			if a.fails(at, q.Cmd, err); q.Cmd.Flags&command.MustApply != 0 {
 				wrong = &replay.Error{At: at, Why: err}
 				break
 			}
 		}
-		a.ends(q.cmd, 0)
+		a.ends(q.Cmd, 0)
 	}
 	a.accountForRest()
 	if t.recorded {
 		c.Tx.Record(c.DB, wordEXEC)
 	}
 	c.Tx.EndGroup()
-	t.running = false
+	t.Running = false
 	if c.Tx.Ready() {
 		c.serve()
 	}

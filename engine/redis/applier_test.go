@@ -189,7 +189,7 @@ func TestMessagesOfAFileAreOld(t *testing.T) {
 	publish := func(text string) string {
 		return request("publish", "a", text) + request("multi") + request("set", "k", text) + request("publish", "a", text+"!") + request("exec")
 	}
-	file := (kept{r.e}).Applier().(*Applier)
+	file := (persistenceHost{r.e}).Applier().(*Applier)
 	for _, c := range []struct {
 		a    *Applier
 		text string
@@ -324,7 +324,7 @@ func TestTakenOverLogs(t *testing.T) {
 func TestReplayOfRenamedCommands(t *testing.T) {
 	l := mustStart(t, t.TempDir())
 	for _, line := range [][2]string{{"set", "put"}, {"del", ""}, {"flushall", "wipe"}} {
-		if err := l.e.table.rename(line[0], line[1]); err != nil {
+		if err := l.e.table.Rename(line[0], line[1]); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -437,7 +437,7 @@ func TestR14PermissionsWhenServed(t *testing.T) {
 	r.do("p", "lpush x w", ":1\r\n")
 	r.got("a", bulk("w"))
 	for name, calls := range map[string]int64{"blpop": 2, "blmove": 1} { // who may not is refused, and has not failed
-		if n := r.e.totals(r.e.table.find([]byte(name)).ID); n.calls != calls || n.rejected != 1 || n.failed != 0 {
+		if n := r.e.totals(r.e.table.Find([]byte(name)).ID); n.calls != calls || n.rejected != 1 || n.failed != 0 {
 			t.Errorf("%s: %d calls, %d rejected, %d failed", name, n.calls, n.rejected, n.failed)
 		}
 	}

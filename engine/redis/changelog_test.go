@@ -18,8 +18,8 @@ import (
 // TestStreamOfChanges: replicas get what the commands have done, with transactions and scripts in one piece, and nothing of what only the append-only file needs.
 func TestStreamOfChanges(t *testing.T) {
 	l := mustStart(t, t.TempDir(), "aof-timestamp-enabled", "yes")
-	l.e.changelog.SetBacklog(1 << 20)
-	from := l.e.changelog.End()
+	l.e.repl.Changes.SetBacklog(1 << 20)
+	from := l.e.repl.Changes.End()
 	c := dial(t, l.address)
 	c.expect("+OK\r\n", "set", "k", "1")
 	c.expect("+OK\r\n", "select", "3")
@@ -29,12 +29,12 @@ func TestStreamOfChanges(t *testing.T) {
 	c.expect("+QUEUED\r\n", "rpush", "l", "a")
 	c.expect("*3\r\n:1\r\n$1\r\n1\r\n:1\r\n", "exec")
 	c.expect("$-1\r\n", "eval", "redis.call('del',KEYS[1]) redis.call('set',KEYS[1],'x') return nil", "1", "n")
-	r, err := l.e.changelog.Follow(changelog.Replica, from, nil)
+	r, err := l.e.repl.Changes.Follow(changelog.Replica, from, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	b, err := r.Next(l.e.changelog.End())
+	b, err := r.Next(l.e.repl.Changes.End())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,14 +66,14 @@ func TestNobodyReads(t *testing.T) {
 	l := mustStart(t, t.TempDir())
 	c := dial(t, l.address)
 	c.expect("+OK\r\n", "set", "k", "1")
-	before, at := l.e.changelog.History(), l.e.changelog.End()
+	before, at := l.e.repl.Changes.History(), l.e.repl.Changes.End()
 	c.expect("+OK\r\n", "config", "set", "appendonly", "no")
 	l.until("it is off", func() bool { return l.e.data.Log() == nil })
 	c.expect("+OK\r\n", "set", "k", "2")
-	if end := l.e.changelog.End(); end != at || at == 0 {
+	if end := l.e.repl.Changes.End(); end != at || at == 0 {
 		t.Errorf("the log has gone on from %d to %d", at, end)
 	}
-	if l.e.changelog.History().Has(before.ID, at) {
+	if l.e.repl.Changes.History().Has(before.ID, at) {
 		t.Error("a replica could go on where changes are missing")
 	}
 }
@@ -81,14 +81,14 @@ func TestNobodyReads(t *testing.T) {
 // TestSlowReaderAcrossRewrites: what a slow replica has not read stays on the disk, though the log has been written anew, and goes when it has.
 func TestSlowReaderAcrossRewrites(t *testing.T) {
 	l := mustStart(t, t.TempDir())
-	all := l.e.changelog.FollowNew(changelog.Observer, nil)
-	slow, err := l.e.changelog.Follow(changelog.Replica, l.e.changelog.End(), nil)
+	all := l.e.repl.Changes.FollowNew(changelog.Observer, nil)
+	slow, err := l.e.repl.Changes.Follow(changelog.Replica, l.e.repl.Changes.End(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	read := func(r *changelog.Reader) (text string) {
 		for {
-			b, err := r.Next(l.e.changelog.End())
+			b, err := r.Next(l.e.repl.Changes.End())
 			if err != nil {
 				t.Fatalf("behind %d bytes: %v", len(text), err)
 			}
@@ -131,11 +131,11 @@ func TestSlowReaderAcrossRewrites(t *testing.T) {
 func TestPingsInTheLog(t *testing.T) {
 	l := mustStart(t, t.TempDir())
 	c := dial(t, l.address)
-	l.e.changelog.Say([]byte("PING"))
+	l.e.repl.Changes.Say([]byte("PING"))
 	c.expect("+OK\r\n", "set", "k", "1")
-	l.e.changelog.Say([]byte("REPLCONF"), []byte("GETACK"), []byte("*"))
-	end := l.e.changelog.End()
-	l.until("it is written though nobody asks", func() bool { return l.e.changelog.Acknowledged(changelog.File, end, false) == 1 })
+	l.e.repl.Changes.Say([]byte("REPLCONF"), []byte("GETACK"), []byte("*"))
+	end := l.e.repl.Changes.End()
+	l.until("it is written though nobody asks", func() bool { return l.e.repl.Changes.Acknowledged(changelog.File, end, false) == 1 })
 	l = l.again()
 	l.client().want("$1\r\n1\r\n", "get", "k")
 }
@@ -143,19 +143,19 @@ func TestPingsInTheLog(t *testing.T) {
 // TestSlowReaderWithoutAFile: without an append-only file a slow replica gets what the ring has dropped from a spill in the data directory, of which nothing is left.
 func TestSlowReaderWithoutAFile(t *testing.T) {
 	l := mustStart(t, t.TempDir(), "appendonly", "no", "save", "")
-	l.e.changelog.SetBacklog(100_000)
-	slow, err := l.e.changelog.Follow(changelog.Replica, 0, nil)
+	l.e.repl.Changes.SetBacklog(100_000)
+	slow, err := l.e.repl.Changes.Follow(changelog.Replica, 0, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	l.e.changelog.follow()
-	defer l.e.changelog.unfollow()
+	l.e.repl.Changes.AddReader()
+	defer l.e.repl.Changes.RemoveReader()
 	c := dial(t, l.address)
 	for range 300 {
 		c.expect("+OK\r\n", "set", "k", strings.Repeat("x", 10_000))
 	}
 	got := 0
-	for end := l.e.changelog.End(); uint64(got) < end; {
+	for end := l.e.repl.Changes.End(); uint64(got) < end; {
 		b, err := slow.Next(end)
 		if err != nil {
 			t.Fatalf("behind %d of %d bytes: %v", got, end, err)
@@ -166,7 +166,7 @@ func TestSlowReaderWithoutAFile(t *testing.T) {
 		t.Errorf("%d bytes", got)
 	}
 	slow.Close()
-	l.e.changelog.Close()
+	l.e.repl.Changes.Close()
 	if left, err := l.e.data.Files.ReadDir(l.dir); err != nil || len(left) > 0 {
 		t.Errorf("left behind: %v, %v", left, err)
 	}
@@ -180,10 +180,10 @@ func TestNothingBehindTheLastSnapshot(t *testing.T) {
 	if err := l.e.prepareStop(stopWish{save: true}); err != nil {
 		t.Fatal(err)
 	}
-	end := l.e.changelog.End()
-	l.e.changelog.Say([]byte("PING"))
+	end := l.e.repl.Changes.End()
+	l.e.repl.Changes.Say([]byte("PING"))
 	l.until("the key is due", func() bool { return c.text2("exists", "k") == "0" })
-	if now := l.e.changelog.End(); now != end {
+	if now := l.e.repl.Changes.End(); now != end {
 		t.Errorf("the stream has gone on from %d to %d", end, now)
 	}
 }

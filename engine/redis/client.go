@@ -8,7 +8,9 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/redis/acl"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
@@ -21,27 +23,24 @@ type client struct {
 	conn   *engine.Conn
 	parser resp.Parser
 
-	authed       bool
-	settled      bool
-	entered      bool // holds the shared side of the store
-	stopped      bool // no more requests of this connection: it is being closed
-	parked       bool // suspended: Feed ends, the current request comes again
-	waits        bool // parked in a blocking command: that does not come again
-	noEvict      bool
-	noTouch      bool
-	redirects    bool // it understands -REDIRECT
-	imports      bool // it copies data from another server, and sees what is due as long as import-mode is on
-	found        bool // keys is filled in already: the cluster had to know the slot
-	asking       bool // after ASKING: the next request may use a slot that is being imported
-	asked        bool // ASKING came before the current request
-	readsReplica bool // after READONLY: a replica in a cluster may answer
-	looked       bool // this Feed has read data as the primary of a group, so its replies need a valid lease
-	replyOff     bool
-	waited       bool // the current login has done its waiting
-	skip         bool // the current reply is not sent
-	skipNext     bool
-	counts       bool // the current request is one of those that slotUses counts
-	flushed      bool // its request has emptied the store, so the snapshot on the disk has to be emptied too
+	authed     bool
+	settled    bool
+	entered    bool // holds the shared side of the store
+	stopped    bool // no more requests of this connection: it is being closed
+	parked     bool // suspended: Feed ends, the current request comes again
+	waits      bool // parked in a blocking command: that does not come again
+	noEvict    bool
+	noTouch    bool
+	redirects  bool // it understands -REDIRECT
+	imports    bool // it copies data from another server, and sees what is due as long as import-mode is on
+	found      bool // keys is filled in already: the cluster had to know the slot
+	leasedRead bool // this Feed has read data as the primary of a group, so its replies need a valid lease
+	replyOff   bool
+	waited     bool // the current login has done its waiting
+	skip       bool // the current reply is not sent
+	skipNext   bool
+	counts     bool // the current request is one of those that slotUses counts
+	flushed    bool // its request has emptied the store, so the snapshot on the disk has to be emptied too
 
 	// These exist only while Feed runs.
 	st    *counters
@@ -52,22 +51,19 @@ type client struct {
 	redacted uint64       // bit n: argument n is a secret; the last bit stands for all arguments from there on
 	multi    *transaction // being collected or run, nil outside
 	track    *tracker     // CLIENT TRACKING, nil without
-	seek     seek         // the current request's slot, if that is being moved
+	route    clusternode.Session
 	public   public
-
-	routes *routes // routes of the cluster by which the current request was admitted
 
 	watch  *core.Watch // keys of WATCH, nil without
 	script *runner     // of an agent: the script that it works for
 
-	logged   uint64       // position of its last change in the log
-	short    int64        // bytes that the current command lacks, with errRoom
-	spread   int          // bytes that it has sent to others, while it counts
-	ranIn    int          // the slot of the keys that its script has used, likewise; noSlot: none, or of several
-	wish     replicaWish  // what a replica has told by REPLCONF
-	link     *replicaLink // sends the changes to a replica; nil for an ordinary client
-	monitor  bool         // is shown the commands
-	scripted bool         // an agent that acts for a script
+	logged   uint64 // position of its last change in the log
+	short    int64  // bytes that the current command lacks, with errRoom
+	spread   int    // bytes that it has sent to others, while it counts
+	ranIn    int    // the slot of the keys that its script has used, likewise; noSlot: none, or of several
+	repl     replication.Session
+	monitor  bool // is shown the commands
+	scripted bool // an agent that acts for a script
 
 	overdrawn bool // the current write was admitted though no room could be made for it
 }
@@ -170,7 +166,7 @@ func (c *client) settle() {
 
 // TellAtOnce hands the journal several commands that stand for this one and must not be torn apart.
 func (c *client) TellAtOnce(list [][][]byte) {
-	alone := len(list) > 1 && c.script == nil && (c.multi == nil || !c.multi.running) // else they are a part of something whole
+	alone := len(list) > 1 && c.script == nil && (c.multi == nil || !c.multi.Running) // else they are a part of something whole
 	if alone {
 		c.Tx.BeginGroup()
 		c.Tx.Record(c.DB, wordMULTI)
@@ -194,7 +190,7 @@ const lastBit = 63
 
 // Closed gives up what the connection held.
 func (c *client) Closed(*engine.Worker) {
-	c.endLink()
+	c.Replication().Close()
 	c.discard()
 	c.public.blocked.Load().end()
 	c.forsake()

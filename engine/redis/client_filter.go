@@ -11,6 +11,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
@@ -26,21 +27,21 @@ type clientFilter struct {
 type candidate struct {
 	conn *engine.Conn
 	o    *client // its session; nil for the link
-	link *primaryConn
+	link *replication.PrimaryConn
 }
 
 func (p *candidate) addr() string {
 	if p.link != nil {
-		return addr(p.link.RemoteAddr())
+		return command.Addr(p.link.RemoteAddr())
 	}
-	return addr(p.conn.Remote())
+	return command.Addr(p.conn.Remote())
 }
 
 func (p *candidate) laddr() string {
 	if p.link != nil {
-		return addr(p.link.LocalAddr())
+		return command.Addr(p.link.LocalAddr())
 	}
-	return addr(p.conn.Local())
+	return command.Addr(p.conn.Local())
 }
 
 func (p *candidate) ip() string {
@@ -53,7 +54,7 @@ func (p *candidate) ip() string {
 
 func (p *candidate) id() uint64 {
 	if p.link != nil {
-		return p.link.id
+		return p.link.ID
 	}
 	return p.conn.ID
 }
@@ -87,7 +88,7 @@ func (e *Engine) filtered(c *client, of *clientFilter, f func(*candidate) bool) 
 		p := candidate{conn: conn, o: o}
 		return !of.matches(c, &p) || f(&p)
 	}
-	l := e.follower.primaryConn()
+	l := e.repl.Replica.Conn()
 	if of.ids == nil {
 		more := true
 		server.Conns(func(conn *engine.Conn) bool {

@@ -27,8 +27,8 @@ func (c *client) describe(b []byte, conn *engine.Conn) []byte {
 	last := o.public.last.Load()
 	args := 0
 	if asks := o == c || c.script != nil && c.script.c == o; asks {
-		if last = o.Cmd; o.multi != nil && o.multi.running {
-			last = c.e.table.exec
+		if last = o.Cmd; o.multi != nil && o.multi.Running {
+			last = c.e.table.Exec
 		}
 		for _, a := range o.Args {
 			args += len(a)
@@ -60,7 +60,7 @@ func (c *client) describe(b []byte, conn *engine.Conn) []byte {
 	held := int(o.public.held.Load())
 	total := query + free + out + held + args + clientBytes + o.subscriptionBytes()
 	b = fmt.Appendf(b, "id=%d addr=%s laddr=%s fd=%d name=%s age=%d idle=%d flags=%s db=%d sub=%d psub=%d ssub=%d multi=%d watch=%d qbuf=%d qbuf-free=%d argv-mem=%d multi-mem=%d ",
-		conn.ID, addr(conn.Remote()), addr(conn.Local()), conn.FD(), text(&o.public.name), int64(now.Sub(conn.Created)/time.Second), idle, c.flagsOf(&candidate{conn: conn, o: o}),
+		conn.ID, command.Addr(conn.Remote()), command.Addr(conn.Local()), conn.FD(), text(&o.public.name), int64(now.Sub(conn.Created)/time.Second), idle, c.flagsOf(&candidate{conn: conn, o: o}),
 		o.public.db.Load(), subs[toChannels], subs[toPatterns], subs[toShards], queued, o.public.watched.Load(), query, free, args, multi)
 	b = fmt.Appendf(b, "rbs=%d rbp=%d obl=%d oll=0 omem=%d tot-mem=%d events=%s cmd=%s user=%s redir=%d resp=%d lib-name=%s lib-ver=%s io-thread=%d tot-net-in=%d tot-net-out=%d tot-cmds=%d",
 		out, out, out, out+held-multi, total, events, name, o.public.user.Load().Name, c.e.redirection(conn.ID), resp, text(&o.public.lib), text(&o.public.libVersion), st.Loop, st.BytesIn, st.BytesOut, conn.Commands())

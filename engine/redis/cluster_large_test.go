@@ -11,11 +11,12 @@ import (
 	"github.com/cachesrv/cachesrv/engine/cluster"
 	"github.com/cachesrv/cachesrv/engine/group"
 	"github.com/cachesrv/cachesrv/engine/group/member"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 )
 
 // large makes a cluster of shards with two replicas each, one node of each in every zone, as entries of the log make it. Slots lie in whole ranges, or scattered as after years of moves.
 func large(b *testing.B, shards int, scattered bool) member.Agreement {
-	var a member.Agreement = agreement{&cluster.State{}}
+	var a member.Agreement = clusternode.Agreement{&cluster.State{}}
 	step := func(c *cluster.Change) {
 		next, err := a.Change(entry(b, c))
 		if err != nil {
@@ -76,8 +77,8 @@ func BenchmarkThousandNodes(b *testing.B) {
 		})
 		b.Run(name+"/cluster slots", func(b *testing.B) {
 			r := newRig(b, core.Options{Slots: true, Shards: 128})
-			r.e.cluster.routes.Store(newRoutes(a.(agreement).State, "", true))
-			r.e.cluster.on = true
+			r.e.cluster.Routes.Store(clusternode.NewRoutes(a.(clusternode.Agreement).State, "", true))
+			r.e.cluster.Enable()
 			c, size := r.client(), 0
 			for b.Loop() {
 				size = len(c.do("cluster", "slots"))
@@ -91,7 +92,7 @@ func BenchmarkThousandNodes(b *testing.B) {
 				if err != nil {
 					b.Fatal(err)
 				}
-				newRoutes(next.(agreement).State, "", true)
+				clusternode.NewRoutes(next.(clusternode.Agreement).State, "", true)
 			}
 		})
 	}
@@ -104,7 +105,7 @@ func BenchmarkThousandNodes(b *testing.B) {
 				if err != nil {
 					b.Fatal(err)
 				}
-				newRoutes(next.(agreement).State, "", true)
+				clusternode.NewRoutes(next.(clusternode.Agreement).State, "", true)
 				now, entries = next, entries+1
 			}
 			for i := range 333 {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/cluster"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 )
 
 // TestShardChannelsOnTheWay: a node that joins others first learns how their cluster was without it. Its subscribers stay, since it takes its slots along; they leave when it is forgotten.
@@ -12,16 +13,16 @@ func TestShardChannelsOnTheWay(t *testing.T) {
 	r := newRig(t, core.Options{Slots: true, Shards: 128})
 	r.serveAllSlots()
 	n := &r.e.cluster
-	own := n.routes.Load()
-	n.id = "node"
+	own := n.Routes.Load()
+	n.ID = "node"
 	c := dial(t, r.listen())
 	c.expect("*3\r\n$10\r\nssubscribe\r\n$1\r\na\r\n:1\r\n", "ssubscribe", "a")
-	others := agreement{&cluster.State{Version: 1}}
-	n.back = true
-	n.learn(others)
-	n.routes.Store(own)
+	others := clusternode.Agreement{&cluster.State{Version: 1}}
+	n.JoinRequested = true
+	n.ApplyState(others)
+	n.Routes.Store(own)
 	c.expect("*2\r\n$4\r\npong\r\n$0\r\n\r\n", "ping")
-	n.back = false
-	n.learn(others)
+	n.JoinRequested = false
+	n.ApplyState(others)
 	c.expect("*3\r\n$12\r\nsunsubscribe\r\n$1\r\na\r\n:0\r\n")
 }

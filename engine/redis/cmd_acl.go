@@ -57,16 +57,8 @@ func cmdACLWHOAMI(c *client) error {
 
 // ACL USERS
 func cmdACLUSERS(c *client) error {
-	c.bulks(c.e.users.Names())
+	c.BulkStrings(c.e.users.Names())
 	return nil
-}
-
-// bulks replies an array of strings.
-func (c *client) bulks(list []string) {
-	c.Array(len(list))
-	for _, s := range list {
-		c.BulkString(s)
-	}
 }
 
 // ACL LIST
@@ -83,7 +75,7 @@ func cmdACLLIST(c *client) error {
 func cmdACLCAT(c *client) error {
 	switch len(c.Args) {
 	case 2:
-		c.bulks(c.e.users.Commands().Categories)
+		c.BulkStrings(c.e.users.Commands().Categories)
 		return nil
 	case 3:
 	default:
@@ -94,12 +86,12 @@ func cmdACLCAT(c *client) error {
 		return command.Errorf("ERR Unknown category '%s'", command.CString(c.Args[2], 128))
 	}
 	var names []string
-	for _, cmd := range c.e.table.rows {
-		if cmd.Categories()&c.e.table.cats[i].Cat != 0 {
+	for _, cmd := range c.e.table.Rows {
+		if cmd.Categories()&c.e.table.Cats[i].Cat != 0 {
 			names = append(names, cmd.Full)
 		}
 	}
-	c.bulks(names)
+	c.BulkStrings(names)
 	return nil
 }
 
@@ -146,7 +138,7 @@ func cmdACLGETUSER(c *client) error {
 		c.BulkString(f)
 	}
 	c.BulkString("passwords")
-	c.bulks(u.Passwords())
+	c.BulkStrings(u.Passwords())
 	c.rules(selectors[0])
 	c.BulkString("selectors")
 	c.Array(len(selectors) - 1)
@@ -218,7 +210,7 @@ func cmdACLDRYRUN(c *client) error {
 		return command.Errorf("ERR User '%s' not found", command.CString(c.Args[2], len(c.Args[2])))
 	}
 	args := c.Args[3:]
-	cmd := c.e.table.resolve(args)
+	cmd := resolve(c.e.table, args)
 	if cmd == nil {
 		return command.Errorf("ERR Command '%s' not found", command.CString(args[0], len(args[0])))
 	}
@@ -241,8 +233,8 @@ func cmdACLDRYRUN(c *client) error {
 }
 
 // resolve finds the row of a command line, subcommands included; nil if there is none.
-func (t *table) resolve(args [][]byte) *command.Row {
-	cmd := t.find(args[0])
+func resolve(t *command.Table, args [][]byte) *command.Row {
+	cmd := t.Find(args[0])
 	if cmd != nil && len(cmd.Subs) > 0 && len(args) > 1 {
 		return cmd.Sub(args[1])
 	}

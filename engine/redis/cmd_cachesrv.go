@@ -23,7 +23,7 @@ func cachesrvCommands() []*command.Row {
 
 // keyNames is how reports on keys call things.
 func (e *Engine) keyNames() insight.Names {
-	return insight.Names{Databases: true, Type: func(t core.Type) string { return e.table.types.Of(t).Name }}
+	return insight.Names{Databases: true, Type: func(t core.Type) string { return e.table.Types.Of(t).Name }}
 }
 
 // topCount is how many lines of each section there are, unless more or fewer are asked for; topMost is as many as are known.

@@ -35,14 +35,14 @@ func cmdCLIENTIMPORTSOURCE(c *client) error {
 	return c.turn(&c.imports, bitImporting)
 }
 
-func (e *Engine) importing() bool { return e.alert.Load()&alertImport != 0 }
+func (e *Engine) importing() bool { return e.alert.Load()&command.AlertImport != 0 }
 
 // setImporting follows import-mode: while it is on nothing expires by itself.
 func (e *Engine) setImporting() {
 	if e.settings.Bool("import-mode") {
-		e.alert.Or(alertImport)
+		e.alert.Or(command.AlertImport)
 	} else {
-		e.alert.And(^alertImport)
+		e.alert.And(^command.AlertImport)
 	}
-	e.restExpiry()
+	e.updateExpiry()
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/cluster"
 	"github.com/cachesrv/cachesrv/engine/group"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/replay"
 )
@@ -69,7 +70,7 @@ func TestDatabasesBySlot(t *testing.T) {
 func TestNoSlotsWithoutClusterMode(t *testing.T) {
 	f := newRig(t, core.Options{}).client()
 	for _, words := range [][]string{{"keyslot", "a"}, {"countkeysinslot", "1"}, {"getkeysinslot", "1", "1"}, {"getkeysinslot", "x", "y"}} {
-		f.want("-"+errNoCluster.Error()+"\r\n", append([]string{"cluster"}, words...)...)
+		f.want("-"+clusternode.ErrNoCluster.Error()+"\r\n", append([]string{"cluster"}, words...)...)
 	}
 }
 
@@ -82,7 +83,7 @@ func TestSingleShard(t *testing.T) {
 	}
 	r.set.Note("replica-announce-ip", "10.0.0.1")
 	r.set.Note("replica-announce-port", "7000")
-	first, second := nodeID("10.0.0.1:7000"), nodeID("10.0.0.2:7000")
+	first, second := clusternode.NodeID("10.0.0.1:7000"), clusternode.NodeID("10.0.0.2:7000")
 	c.want("$40\r\n"+first+"\r\n", "cluster", "myid")
 	c.want("*1\r\n*4\r\n:0\r\n:16383\r\n*4\r\n$8\r\n10.0.0.1\r\n:7000\r\n$40\r\n"+first+"\r\n*0\r\n"+
 		"*4\r\n$8\r\n10.0.0.2\r\n:7000\r\n$40\r\n"+second+"\r\n*2\r\n$8\r\nhostname\r\n$11\r\ntwo.example\r\n", "cluster", "slots")
@@ -91,11 +92,11 @@ func TestSingleShard(t *testing.T) {
 	}
 	c.want(":15891\r\n", "cluster", "keyslot", "{t}a")
 	c.want("+OK\r\n", "mset", "a", "1", "b", "2") // of two slots
-	c.want("-"+errNoCluster.Error()+"\r\n", "cluster", "reset")
+	c.want("-"+clusternode.ErrNoCluster.Error()+"\r\n", "cluster", "reset")
 	if err := r.set.Set("cluster-nodes", ""); err != nil {
 		t.Fatal(err)
 	}
-	c.want("-"+errNoCluster.Error()+"\r\n", "cluster", "slots")
+	c.want("-"+clusternode.ErrNoCluster.Error()+"\r\n", "cluster", "slots")
 }
 
 // Clients are sent to the address that a node has for their kind, other nodes to that of the node.
@@ -105,7 +106,7 @@ func TestClientsHaveTheirOwnAddresses(t *testing.T) {
 		Clients: group.Front{IPv4: "198.51.100.2", IPv6: "2001:db8::2", Port: 8000}}}}}
 	there.Slots.Add(0, core.SlotCount-1)
 	here := &cluster.Shard{ID: "here", Group: &group.State{Primary: "node", Members: []group.Member{{ID: "node"}}}}
-	r.e.cluster.routes.Store(newRoutes(&cluster.State{Shards: []*cluster.Shard{there, here}}, "node", true))
+	r.e.cluster.Routes.Store(clusternode.NewRoutes(&cluster.State{Shards: []*cluster.Shard{there, here}}, "node", true))
 	for _, x := range []struct {
 		from, endpoint, host string
 		port                 int
@@ -132,7 +133,7 @@ func TestSlotsThatStay(t *testing.T) {
 	there.Slots.Add(0, 99)
 	here := &cluster.Shard{ID: "here", Group: &group.State{Primary: "node", Members: []group.Member{{ID: "node"}}}}
 	here.Slots.Add(100, core.SlotCount-1)
-	r.e.cluster.routes.Store(newRoutes(&cluster.State{Shards: []*cluster.Shard{there, here}}, "node", true))
+	r.e.cluster.Routes.Store(clusternode.NewRoutes(&cluster.State{Shards: []*cluster.Shard{there, here}}, "node", true))
 	r.client().answers(t, [][2]string{
 		{"cluster delslots 0 1", "+OK\r\n"}, {"cluster delslotsrange 5 99", "+OK\r\n"}, {"cluster delslots 100", "-ERR …"},
 		{"cluster setslot 0 stable timeout 100", "+OK\r\n"}, {"cluster setslot 0 stable timeout x", "-ERR timeout is not an integer or out of range\r\n"},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 )
 
 func TestCommandInfo(t *testing.T) {
@@ -30,7 +31,7 @@ func TestCommandInfo(t *testing.T) {
 
 // TestHelp: errors send whoever mistypes a subcommand to HELP, so that has to be there.
 func TestHelp(t *testing.T) {
-	for _, family := range append(families(), command.Family{Commands: sentinelCommands()}) {
+	for _, family := range append(families(), command.Family{Commands: replication.SentinelCommands()}) {
 		for _, cmd := range family.Commands {
 			if len(cmd.Subs) > 0 && !slices.ContainsFunc(cmd.Subs, func(sub *command.Row) bool { return sub.Name == "help" }) {
 				t.Errorf("%s has no HELP", upper(cmd.Name))

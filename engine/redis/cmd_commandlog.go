@@ -19,9 +19,9 @@ func (s *sizes) follow(e *Engine) {
 	low := func(v *config.Value) bool { return v.Int() >= 0 && v.Int() <= runReply }
 	judge := func(string) {
 		if low(s.requests.after) || low(s.replies.after) {
-			e.alert.Or(alertSizes)
+			e.alert.Or(command.AlertSizes)
 		} else {
-			e.alert.And(^alertSizes)
+			e.alert.And(^command.AlertSizes)
 		}
 	}
 	judge("")

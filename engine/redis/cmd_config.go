@@ -79,8 +79,8 @@ func cmdCONFIGSET(c *client) error {
 	var set *config.SetError
 	switch {
 	case err == nil:
-		if c.e.cluster.on && c.multi == nil && slices.ContainsFunc(pairs, func(p config.Pair) bool { return strings.HasPrefix(strings.ToLower(p.Name), "cluster-announce-") }) {
-			c.outside(c.e.cluster.announced)
+		if c.e.cluster.On && c.multi == nil && slices.ContainsFunc(pairs, func(p config.Pair) bool { return strings.HasPrefix(strings.ToLower(p.Name), "cluster-announce-") }) {
+			c.outside(c.e.cluster.AwaitAnnouncement)
 		}
 		c.OK()
 		return nil

@@ -178,13 +178,13 @@ func (c *client) hello() {
 	c.BulkString("id")
 	c.Integer(int64(c.conn.ID))
 	c.BulkString("mode")
-	if c.e.cluster.on {
+	if c.e.cluster.On {
 		c.BulkString("cluster")
 	} else {
 		c.BulkString("standalone")
 	}
 	c.BulkString("role")
-	if c.e.follower.following.Load() {
+	if c.e.repl.Replica.Following.Load() {
 		c.BulkString("replica")
 	} else {
 		c.BulkString("master")
@@ -225,7 +225,7 @@ func cmdRESET(c *client) error {
 	}
 	c.untrack()
 	c.selectDB(0)
-	c.asking, c.readsReplica = false, false
+	c.route.Asking, c.route.ReadOnly = false, false
 	c.V3, c.noEvict, c.noTouch, c.replyOff, c.skipNext, c.redirects, c.imports = false, false, false, false, false, false, false
 	c.setBit(bitV3|bitNoEvict|bitNoTouch|bitRedirects|bitImporting, false)
 	c.logOut()

@@ -70,7 +70,7 @@ func cmdDEBUG(c *client) error {
 	}
 	for _, s := range debugSubs() {
 		if command.EqualFold(word, s.name) && (s.arity == len(c.Args) || s.arity < 0 && len(c.Args) >= -s.arity) {
-			if c.e.alert.Load()&alertLoading != 0 && slices.Contains([]string{"loadaof", "populate", "reload"}, s.name) { // the file may have the same keys
+			if c.e.alert.Load()&command.AlertLoading != 0 && slices.Contains([]string{"loadaof", "populate", "reload"}, s.name) { // the file may have the same keys
 				return errLoading
 			}
 			return s.run(c)
@@ -135,7 +135,7 @@ func debugJMAP(c *client) error {
 }
 
 func debugSTRUCTSIZE(c *client) error {
-	c.Status(fmt.Sprintf("bits:%d client:%d counters:%d", strconv.IntSize, clientBytes, len(c.e.table.rows)*40))
+	c.Status(fmt.Sprintf("bits:%d client:%d counters:%d", strconv.IntSize, clientBytes, len(c.e.table.Rows)*40))
 	return nil
 }
 
@@ -257,4 +257,10 @@ func (c *client) counting(n int) {
 	for i := range n {
 		c.Integer(int64(i))
 	}
+}
+
+func debugSLOTMOVESTOP(c *client) error {
+	c.e.cluster.Migrations.Breakpoint.Set(string(c.Args[2]))
+	c.OK()
+	return nil
 }

@@ -53,7 +53,7 @@ func (c *client) reload(how reloading) error {
 		}
 	}
 	if !how.noflush {
-		e.empty()
+		e.snapshots.Clear()
 	}
 	e.data.Progress.Begin(0)
 	defer e.data.Progress.End()
@@ -62,18 +62,6 @@ func (c *client) reload(how reloading) error {
 		return errReload
 	}
 	return nil
-}
-
-// empty throws everything away, and the journal is not told.
-func (e *Engine) empty() {
-	t := e.store.NewTx()
-	t.Enter()
-	t.Exclusive(func() {
-		t.Flush(-1, false)
-		e.clearAux(t)
-	})
-	t.Leave()
-	_ = e.scripts.functions.change(func(*librarySet) (*librarySet, error) { return noLibraries, nil })
 }
 
 func debugLOADAOF(c *client) error {
@@ -98,6 +86,6 @@ func (e *Engine) reloadLog() error {
 	return e.data.ReloadLog(func(f func() error) error {
 		e.holdClients(holdAll)
 		defer e.letGo(holdAll)
-		return e.changelog.unheard(f)
-	}, e.empty)
+		return e.repl.Changes.Unjournaled(f)
+	}, e.snapshots.Clear)
 }

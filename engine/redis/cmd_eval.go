@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 	"github.com/cachesrv/cachesrv/engine/redis/script"
 )
@@ -41,7 +42,7 @@ func textFlags(_ *command.Context, args [][]byte) (script.Flags, bool) {
 }
 
 func cachedFlags(c *command.Context, args [][]byte) (script.Flags, bool) {
-	sc := clientOf(c).e.scripts.cache.find(args[1])
+	sc := clientOf(c).e.scripts.cache.Find(args[1])
 	if sc == nil {
 		return 0, false
 	}
@@ -68,7 +69,7 @@ func cmdEVAL(c *client) error {
 	if err != nil {
 		return err
 	}
-	sc, err := c.e.scripts.cache.text(c.Args[1], false)
+	sc, err := c.e.scripts.cache.Text(c.Args[1], false)
 	if err != nil {
 		return err
 	}
@@ -77,7 +78,7 @@ func cmdEVAL(c *client) error {
 
 // EVALSHA sha1 numkeys [key [key ...]] [arg [arg ...]]
 func cmdEVALSHA(c *client) error {
-	sc := c.e.scripts.cache.find(c.Args[1])
+	sc := c.e.scripts.cache.Find(c.Args[1])
 	if sc == nil && len(c.Args[1]) != 40 {
 		return errNoScript
 	}
@@ -88,7 +89,7 @@ func cmdEVALSHA(c *client) error {
 	if sc == nil {
 		return errNoScript
 	}
-	code, err := c.e.scripts.cache.compiled(sc)
+	code, err := c.e.scripts.cache.Compiled(sc)
 	if err != nil {
 		return err
 	}
@@ -117,29 +118,29 @@ func (c *client) eval(sc *script.Script, keys, args [][]byte) error {
 // mayRun applies what a script's flags say before it begins. oom: nothing can be evicted for what it may write.
 func (c *client) mayRun(flags script.Flags, declared bool) (oom bool, err error) {
 	writes := flags&script.NoWrites == 0
-	if c.e.cluster.on && flags&script.NoCluster != 0 {
+	if c.e.cluster.On && flags&script.NoCluster != 0 {
 		return false, errNoClusterFlag
 	}
-	if alert := c.e.alert.Load(); alert&alertReplica != 0 {
-		err := c.e.follower.refuseScript(flags, writes && declared)
-		if errors.Is(err, errReadOnly) && c.e.cluster.on && len(c.Keys) > 0 {
+	if alert := c.e.alert.Load(); alert&command.AlertReplica != 0 {
+		err := c.e.repl.Replica.RefuseScript(flags, writes && declared)
+		if errors.Is(err, replication.ErrReadOnly) && c.e.cluster.On && len(c.Keys) > 0 {
 			slot := c.Keys[0].Slot()
-			if to := c.e.cluster.routes.Load().of(slot); to != nil {
-				err = c.moved("MOVED", slot, to)
+			if to := c.e.cluster.Routes.Load().ShardOf(slot); to != nil {
+				err = c.Routing().Redirect("MOVED", slot, to)
 			}
 		}
 		if err != nil {
 			return false, err
 		}
 	}
-	if writes && declared && c.e.alert.Load()&alertUnsaved != 0 {
+	if writes && declared && c.e.alert.Load()&command.AlertUnsaved != 0 {
 		return false, errUnsaved
 	}
-	if writes && declared && c.e.replicas.tooFew(c.e.alert.Load()) {
-		return false, errFewReplicas
+	if writes && declared && c.e.repl.Primary.TooFew(c.e.alert.Load()) {
+		return false, replication.ErrFewReplicas
 	}
-	if writes && declared && c.e.group.idle(c.e.alert.Load()) {
-		return false, c.e.group.notPrimary()
+	if writes && declared && c.e.repl.Group.Unleased(c.e.alert.Load()) {
+		return false, c.e.repl.Group.NotPrimary()
 	}
 	if writes && c.e.store.MaxMemory() > 0 {
 		oom = c.Tx.MakeRoom(c.estimate(c.Cmd)) != nil

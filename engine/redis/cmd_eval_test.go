@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/scriptstore"
 	"github.com/cachesrv/cachesrv/engine/redis/script"
 )
 
@@ -175,7 +176,7 @@ func TestScriptKeys(t *testing.T) {
 		{"for i, k in ipairs(ARGV) do redis.call('get',k) end", false},
 		{"ipairs = 1 for i, k in ipairs(KEYS) do redis.call('get',k) end", false},
 	} {
-		sc, err := r.e.scripts.cache.text([]byte(x.text), false)
+		sc, err := r.e.scripts.cache.Text([]byte(x.text), false)
 		if err != nil {
 			t.Errorf("%s: %v", x.text, err)
 		} else if sc.Safe != x.safe {
@@ -292,16 +293,16 @@ func TestScriptCacheBound(t *testing.T) {
 	c := r.client()
 	kept := script.Digest([]byte("return 'kept'"))
 	c.want(bulk(kept), "SCRIPT", "LOAD", "return 'kept'")
-	for i := range 3 * maxEvalScripts {
+	for i := range 3 * scriptstore.MaxEvalScripts {
 		c.want(fmt.Sprintf(":%d\r\n", i), "EVAL", fmt.Sprintf("return %d", i), "0")
 	}
-	if n, _ := r.e.scripts.cache.sums(); n != maxEvalScripts+1 {
+	if n, _ := r.e.scripts.cache.Sums(); n != scriptstore.MaxEvalScripts+1 {
 		t.Errorf("%d scripts are cached", n)
 	}
 	c.want("*2\r\n:1\r\n:0\r\n", "SCRIPT", "EXISTS", kept, script.Digest([]byte("return 0")))
 	c.want("+OK\r\n", "SCRIPT", "FLUSH")
 	c.want("*1\r\n:0\r\n", "SCRIPT", "EXISTS", kept)
-	if n, bytes := r.e.scripts.cache.sums(); n != 0 || bytes != 0 {
+	if n, bytes := r.e.scripts.cache.Sums(); n != 0 || bytes != 0 {
 		t.Errorf("%d scripts, %d bytes are left", n, bytes)
 	}
 }
@@ -332,7 +333,7 @@ func TestUndeclaredKeyUnderLocks(t *testing.T) {
 	r.e.log = hclog.New(&hclog.LoggerOptions{Output: onWrite(func() { close(told) })})
 	c := r.client()
 	const text = "redis.call('set',KEYS[1],'v') for i = 1, 50 do redis.call('incr','n'..i) end return redis.call('get',KEYS[1])"
-	sc, err := r.e.scripts.cache.text([]byte(text), false)
+	sc, err := r.e.scripts.cache.Text([]byte(text), false)
 	if err != nil || sc.Safe {
 		t.Fatal(err, sc.Safe)
 	}

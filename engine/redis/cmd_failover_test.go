@@ -18,28 +18,28 @@ func TestTheStreamRestsWhileTheRoleChanges(t *testing.T) {
 	defer primary.Close()
 	r := newRig(t, core.Options{})
 	e, c := r.e, r.client()
-	e.expectReplicas()
+	e.repl.ExpectReplicas()
 	asks := func() bool {
-		end := e.changelog.End()
-		e.replicas.ask(end)
-		return e.changelog.End() != end
+		end := e.repl.Changes.End()
+		e.repl.Primary.RequestAcks(end)
+		return e.repl.Changes.End() != end
 	}
 	c.want("+OK\r\n", "set", "k", "v")
 	if !asks() {
 		t.Fatal("replicas are not asked what they have")
 	}
-	e.lastQuestion()
+	e.repl.SendFinalGetAck()
 	if asks() {
 		t.Error("they are asked behind the last question")
 	}
-	if err := e.follower.replicateFrom("127.0.0.1", primary.Addr().(*net.TCPAddr).Port, false, nil); err != nil {
+	if err := e.repl.Replica.ReplicateFrom("127.0.0.1", primary.Addr().(*net.TCPAddr).Port, false, nil); err != nil {
 		t.Fatal(err)
 	}
-	e.changelog.Hush(changelog.HandingOver, false)
+	e.repl.Changes.Hush(changelog.HandingOver, false)
 	if asks() {
 		t.Error("they are asked in the stream of a primary")
 	}
-	if err := e.follower.promote(); err != nil {
+	if err := e.repl.Replica.Promote(); err != nil {
 		t.Fatal(err)
 	}
 	if !asks() {
@@ -50,15 +50,15 @@ func TestTheStreamRestsWhileTheRoleChanges(t *testing.T) {
 // TestNothingIsSaidWithoutALease: a member that has stood still may have been replaced. One PING more than its heir has would cost it all data.
 func TestNothingIsSaidWithoutALease(t *testing.T) {
 	e := newRig(t, core.Options{}).e
-	e.expectReplicas()
-	e.group.leases.Store(true)
+	e.repl.ExpectReplicas()
+	e.repl.Group.Leases.Store(true)
 	for _, leased := range []bool{true, false} {
 		until := time.Time{}
 		if leased {
 			until = time.Now().Add(time.Hour)
 		}
-		e.group.Lease(until)
-		if e.changelog.Say([]byte("PING")) != leased {
+		e.repl.Group.Lease(until)
+		if e.repl.Changes.Say([]byte("PING")) != leased {
 			t.Errorf("leased: %v, and the opposite is done", leased)
 		}
 	}

@@ -5,6 +5,7 @@ package redis
 import (
 	"github.com/cachesrv/cachesrv/engine/redis/glob"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/scriptstore"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 	"github.com/cachesrv/cachesrv/engine/redis/script"
 )
@@ -40,7 +41,7 @@ func functionCommands() []*command.Row {
 }
 
 func functionFlags(c *command.Context, args [][]byte) (script.Flags, bool) {
-	f := clientOf(c).e.scripts.functions.function(args[1])
+	f := clientOf(c).e.scripts.functions.Function(args[1])
 	if f == nil {
 		return 0, false
 	}
@@ -49,8 +50,8 @@ func functionFlags(c *command.Context, args [][]byte) (script.Flags, bool) {
 
 // FCALL function numkeys [key [key ...]] [arg [arg ...]]
 func cmdFCALL(c *client) error {
-	set := c.e.scripts.functions.load()
-	f := set.function(c.Args[1])
+	set := c.e.scripts.functions.Load()
+	f := set.Function(c.Args[1])
 	if f == nil {
 		return errNoFunction
 	}
@@ -75,8 +76,8 @@ func cmdFCALL(c *client) error {
 }
 
 // changeFunctions replaces the libraries and counts the change.
-func (c *client) changeFunctions(f func(*librarySet) (*librarySet, error)) error {
-	err := c.e.scripts.functions.change(f)
+func (c *client) changeFunctions(f func(*scriptstore.LibrarySet) (*scriptstore.LibrarySet, error)) error {
+	err := c.e.scripts.functions.Change(f)
 	if err == nil {
 		c.Changed(1)
 	}
@@ -96,7 +97,7 @@ func cmdFUNCTIONLOAD(c *client) error {
 	if err != nil {
 		return err
 	}
-	if err := c.changeFunctions(func(l *librarySet) (*librarySet, error) { return l.with(lib, replace) }); err != nil {
+	if err := c.changeFunctions(func(l *scriptstore.LibrarySet) (*scriptstore.LibrarySet, error) { return l.With(lib, replace) }); err != nil {
 		return err
 	}
 	c.BulkString(lib.Name)
@@ -105,12 +106,12 @@ func cmdFUNCTIONLOAD(c *client) error {
 
 // FUNCTION DELETE library-name
 func cmdFUNCTIONDELETE(c *client) error {
-	err := c.changeFunctions(func(l *librarySet) (*librarySet, error) {
-		lib := l.library(string(c.Args[2]))
+	err := c.changeFunctions(func(l *scriptstore.LibrarySet) (*scriptstore.LibrarySet, error) {
+		lib := l.Library(string(c.Args[2]))
 		if lib == nil {
 			return nil, errNoLibrary
 		}
-		return l.without(lib), nil
+		return l.Without(lib), nil
 	})
 	if err == nil {
 		c.OK()
@@ -127,7 +128,7 @@ func cmdFUNCTIONFLUSH(c *client) error {
 		return err
 	}
 	c.OK()
-	return c.changeFunctions(func(*librarySet) (*librarySet, error) { return noLibraries, nil })
+	return c.changeFunctions(func(*scriptstore.LibrarySet) (*scriptstore.LibrarySet, error) { return scriptstore.NoLibraries, nil })
 }
 
 // FUNCTION LIST [LIBRARYNAME library-name-pattern] [WITHCODE]
@@ -148,7 +149,7 @@ func cmdFUNCTIONLIST(c *client) error {
 		}
 	}
 	mark, n := c.OpenArray(), 0
-	for _, lib := range c.e.scripts.functions.load().libs {
+	for _, lib := range c.e.scripts.functions.Load().Libs {
 		if pattern == nil || glob.MatchFold(pattern, []byte(lib.Name)) {
 			c.listLibrary(lib, code)
 			n++
@@ -211,15 +212,15 @@ func cmdFUNCTIONSTATS(c *client) error {
 		c.BulkString("duration_ms")
 		c.Integer(ran.Milliseconds())
 	}
-	set := c.e.scripts.functions.load()
+	set := c.e.scripts.functions.Load()
 	c.BulkString("engines")
 	c.Mapping(1)
 	c.BulkString("LUA")
 	c.Mapping(2)
 	c.BulkString("libraries_count")
-	c.Integer(int64(len(set.libs)))
+	c.Integer(int64(len(set.Libs)))
 	c.BulkString("functions_count")
-	c.Integer(int64(set.functions()))
+	c.Integer(int64(set.Functions()))
 	return nil
 }
 
@@ -234,7 +235,7 @@ func cmdFUNCTIONKILL(c *client) error {
 
 // FUNCTION DUMP
 func cmdFUNCTIONDUMP(c *client) error {
-	c.Bulk(dumpLibraries(c.e.scripts.functions.load().libs, c.e.shared.Compress.Bool()))
+	c.Bulk(dumpLibraries(c.e.scripts.functions.Load().Libs, c.e.shared.Compress.Bool()))
 	return nil
 }
 
@@ -279,7 +280,7 @@ func cmdFUNCTIONRESTORE(c *client) error {
 			return err
 		}
 	}
-	if err := c.changeFunctions(func(l *librarySet) (*librarySet, error) { return l.restore(libs, policy) }); err != nil {
+	if err := c.changeFunctions(func(l *scriptstore.LibrarySet) (*scriptstore.LibrarySet, error) { return l.Restore(libs, policy) }); err != nil {
 		return err
 	}
 	if rdb.VersionOf(c.Args[2]) > rdb.Version && c.Tx.Journalling() { // whoever replays the journal may not read that payload

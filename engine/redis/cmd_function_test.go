@@ -68,8 +68,8 @@ func TestManyLibraries(t *testing.T) {
 	c.want("+OK\r\n", "function", "delete", "lib7")
 	c.want("-ERR Function not found\r\n", "fcall", "f7", "0")
 	c.want(":10\r\n", "fcall", "f8", "0")
-	if set := r.e.scripts.functions.load(); set.functions() != many-1 {
-		t.Errorf("%d functions", set.functions())
+	if set := r.e.scripts.functions.Load(); set.Functions() != many-1 {
+		t.Errorf("%d functions", set.Functions())
 	}
 	run := r.e.scripts.runner(script.ForFunctions, 0)
 	defer r.e.scripts.giveBack(run)

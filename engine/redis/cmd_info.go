@@ -14,6 +14,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 	"github.com/cachesrv/cachesrv/engine/redis/persistence"
 	"github.com/cachesrv/cachesrv/engine/stat"
 )
@@ -41,7 +42,7 @@ var sections = []section{
 	{name: "Memory", rows: memoryRows},
 	{name: "Persistence", rows: slices.Concat(persistenceRows, saveRows, appendOnlyRows, backupRows, loadingRows)},
 	{name: "Stats", rows: statsRows},
-	{name: "Replication", rows: slices.Concat(replicationRows, groupRows)},
+	{name: "Replication", rows: fromReplication(slices.Concat(replication.ReplicationRows, replication.GroupRows))},
 	{name: "CPU", rows: cpuRows},
 	{name: "Modules", things: moduleRows{}},
 	{name: "Commandstats", rare: true, things: commandRows},
@@ -71,9 +72,7 @@ type reading struct {
 	aof     func() persistence.LogFigures
 	backups func() persistence.BackupFigures
 
-	primary  func() *primaryFigures // nil on a primary
-	replicas func() []replicaFigures
-	stream   func() streamFigures
+	repl *replication.Report
 }
 
 func (e *Engine) reading(tx *core.Tx) *reading {
@@ -92,9 +91,7 @@ func (e *Engine) reading(tx *core.Tx) *reading {
 		aof:     sync.OnceValue(e.data.LogFigures),
 		backups: sync.OnceValue(e.data.BackupFigures),
 
-		primary:  sync.OnceValue(e.follower.figures),
-		replicas: sync.OnceValue(e.replicas.all),
-		stream:   sync.OnceValue(e.streamFigures),
+		repl: e.repl.NewReport(),
 	}
 }
 
@@ -219,7 +216,7 @@ func (s each[T]) samples(r *reading, give func(stat.Sample)) {
 	s.visit(r, func(name string, of T) {
 		labels := []stat.Label{{Name: s.label, Value: name}}
 		if more, has := any(of).(labelled); has {
-			labels = append(labels, more.labels()...)
+			labels = append(labels, more.Labels()...)
 		}
 		stat.Samples(s.rows, of, give, labels...)
 	})
@@ -256,15 +253,7 @@ func digits(f float64, n int) stat.Shown {
 	return stat.Shown{Text: strconv.FormatFloat(f, 'f', n, 64), Value: f}
 }
 
-func percent(part, whole int64) string { return hundredths(part, whole) + "%" }
-
-// hundredths is a part in percent.
-func hundredths(part, whole int64) string {
-	if whole <= 0 {
-		return "0.00"
-	}
-	return fmt.Sprintf("%.2f", float64(part)*100/float64(whole))
-}
+func percent(part, whole int64) string { return command.Hundredths(part, whole) + "%" }
 
 func ratio(a, b int64) stat.Shown {
 	if b <= 0 {

@@ -103,10 +103,10 @@ func cmdLATENCYHISTOGRAM(c *client) error {
 		rows = append(rows, cmd.Subs...)
 	}
 	if len(c.Args) == 2 {
-		rows = c.e.table.rows
+		rows = c.e.table.Rows
 	}
 	for _, name := range c.Args[2:] {
-		if cmd := c.e.table.findFull(name); cmd != nil {
+		if cmd := c.e.table.FindFull(name); cmd != nil {
 			add(cmd)
 		}
 	}

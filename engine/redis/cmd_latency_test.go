@@ -78,7 +78,7 @@ func TestLatencyHistogram(t *testing.T) {
 	r := newRig(t, core.Options{})
 	c := r.client()
 	c.want("*0\r\n", "latency", "histogram", "get", "nosuch")
-	h := r.e.counters(c.worker.Serial).row(r.e.table.find([]byte("get")).ID).histogram()
+	h := r.e.counters(c.worker.Serial).row(r.e.table.Find([]byte("get")).ID).histogram()
 	for took, n := range map[time.Duration]int{300: 5, 1500: 1, 1600: 2, 200_000: 3, 5 * time.Second: 1} {
 		h.add(took, n)
 	}

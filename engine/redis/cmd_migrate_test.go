@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/migrate"
 )
 
 // patient is a timeout for MIGRATE, in ms, that ends only what hangs.
@@ -147,7 +148,7 @@ func TestMigrateUsesAConnectionAgain(t *testing.T) {
 	if info := c.do("info", "stats"); !strings.Contains(info, "migrate_cached_sockets:1\r\n") {
 		t.Errorf("no connection is kept:\n%s", info)
 	}
-	if r.e.migrations.take(migrationPlace{host: "127.0.0.1", port: port}) != nil {
+	if r.e.migrations.Take(migrate.Target{Host: "127.0.0.1", Port: port}) != nil {
 		t.Error("somebody without the password gets a connection that is logged in")
 	}
 }

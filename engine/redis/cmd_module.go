@@ -24,8 +24,8 @@ func moduleCommands() []*command.Row {
 
 // MODULE LIST
 func cmdMODULELIST(c *client) error {
-	c.Array(len(c.e.table.modules))
-	for _, m := range c.e.table.modules {
+	c.Array(len(c.e.table.Modules))
+	for _, m := range c.e.table.Modules {
 		c.Mapping(4)
 		c.BulkString("name")
 		c.BulkString(m.Name)
@@ -43,7 +43,7 @@ func cmdMODULELIST(c *client) error {
 type moduleRows struct{}
 
 func (moduleRows) lines(r *reading, out *infoText) {
-	for _, m := range r.e.table.modules {
+	for _, m := range r.e.table.Modules {
 		out.add("module", fmt.Sprintf("name=%s,ver=%d,api=1,filters=0,usedby=[],using=[],options=[]", m.Name, m.Version))
 	}
 }

@@ -28,7 +28,7 @@ func cmdBGREWRITEAOF(c *client) error {
 	switch job := d.Working(); {
 	case job == persistence.RewriteJob:
 		return errRewriteRuns
-	case job != persistence.NoJob || c.multi != nil && c.multi.running: // what the transaction changes before and after this belongs together
+	case job != persistence.NoJob || c.multi != nil && c.multi.Running: // what the transaction changes before and after this belongs together
 		d.ScheduleRewrite()
 		c.Status("Background append only file rewriting scheduled")
 	case d.StartRewrite():
@@ -62,7 +62,7 @@ func cmdBGSAVE(c *client) error {
 		return command.ErrSyntax
 	}
 	d := &c.e.data
-	later := c.multi != nil && c.multi.running // what the transaction changes before and after this belongs together
+	later := c.multi != nil && c.multi.Running // what the transaction changes before and after this belongs together
 	switch job := d.Working(); {
 	case job == persistence.SaveJob:
 		return errSaveRuns

@@ -6,6 +6,7 @@ import (
 	"github.com/puzpuzpuz/xsync/v3"
 
 	"github.com/cachesrv/cachesrv/engine/redis/glob"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
@@ -59,8 +60,8 @@ func cmdPUBLISH(c *client) error {
 	} else {
 		n = c.e.registry.Publish(c.Args[1], c.Args[2])
 	}
-	if c.e.cluster.on {
-		c.e.cluster.spread(castAll, c.Args[1], c.Args[2])
+	if c.e.cluster.On {
+		c.e.cluster.Broadcast(clusternode.CastAll, c.Args[1], c.Args[2])
 	}
 	c.Integer(int64(n))
 	return nil
@@ -81,8 +82,8 @@ func cmdSPUBLISH(c *client) error {
 			c.spread += n * wireBytes([]byte("smessage"), c.Args[1], c.Args[2])
 		}
 	}
-	if c.e.cluster.on {
-		c.e.cluster.spread(castShard, c.Args[1], c.Args[2])
+	if c.e.cluster.On {
+		c.e.cluster.Broadcast(clusternode.CastShard, c.Args[1], c.Args[2])
 	}
 	c.Integer(int64(n))
 	return nil
@@ -93,13 +94,13 @@ func cmdSPUBLISH(c *client) error {
 func (c *client) passOn() error {
 	e := c.e
 	switch {
-	case e.cluster.on || !e.replicas.fed.Load() || e.group.idle(e.alert.Load()):
-	case c.script != nil || c.multi != nil && c.multi.running:
+	case e.cluster.On || !e.repl.Primary.Active.Load() || e.repl.Group.Unleased(e.alert.Load()):
+	case c.script != nil || c.multi != nil && c.multi.Running:
 		c.Journal(c.Args)
 	case !c.entered:
 		return errHeld // only who is in the store knows whose the stream is
 	case c.Tx.Journalling():
-		e.changelog.Message(c.DB, c.byOwnName(c.Args))
+		e.repl.Changes.Message(c.DB, c.byOwnName(c.Args))
 	}
 	return nil
 }

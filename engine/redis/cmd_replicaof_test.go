@@ -61,30 +61,30 @@ func TestARoleIsToldWhenItIsPlayed(t *testing.T) {
 	defer primary.Close()
 	port := primary.Addr().(*net.TCPAddr).Port
 	r := newRig(t, core.Options{})
-	c, f := r.client(), r.e.follower
-	follow := func(host string) error { return f.replicateFrom(host, port, false, nil) }
+	c, f := r.client(), r.e.repl.Replica
+	follow := func(host string) error { return f.ReplicateFrom(host, port, false, nil) }
 	if err := follow("127.0.0.1"); err != nil {
 		t.Fatal(err)
 	}
-	for _, change := range []func() error{func() error { return follow("localhost") }, f.promote} {
-		f.step.Lock() // something of the stream is being applied
+	for _, change := range []func() error{func() error { return follow("localhost") }, f.Promote} {
+		f.Step.Lock() // something of the stream is being applied
 		changed := make(chan error, 1)
 		go func() { changed <- change() }()
-		eventually(t, "the link is to end", f.leaves)
+		eventually(t, "the link is to end", f.Switching)
 		if got := c.do("info", "replication"); !strings.Contains(got, "role:slave\r\nmaster_host:127.0.0.1\r\n") {
 			t.Errorf("while the role changes: %s", got)
 		}
 		if got := c.do("role"); !strings.Contains(got, "slave") {
 			t.Errorf("while the role changes: %s", got)
 		}
-		f.step.Unlock()
+		f.Step.Unlock()
 		if err := receive(t, "the change", changed); err != nil {
 			t.Error(err)
 		}
-		if host, _, follows := f.primary(); follows && host != "localhost" {
+		if host, _, follows := f.PrimaryAddr(); follows && host != "localhost" {
 			t.Errorf("it follows %s", host)
 		}
-		if !f.following.Load() {
+		if !f.Following.Load() {
 			break
 		}
 		if err := follow("127.0.0.1"); err != nil {
@@ -100,16 +100,16 @@ func TestARoleIsToldWhenItIsPlayed(t *testing.T) {
 // TestWhoHasNoRoleYetIsNoPrimary: a member of a group that cannot reach the others may be told by none of them who leads, and must not be taken for that by those who look for it.
 func TestWhoHasNoRoleYetIsNoPrimary(t *testing.T) {
 	r := newRig(t, core.Options{})
-	c, f := r.client(), r.e.follower
-	r.e.group.on = true
-	f.obey()
+	c, f := r.client(), r.e.repl.Replica
+	r.e.repl.Group.On = true
+	f.Demote()
 	c.want("*5\r\n$5\r\nslave\r\n$0\r\n\r\n:0\r\n$4\r\nnone\r\n:-1\r\n", "role")
 	for _, command := range [][]string{{"info", "replication"}, {"hello"}} {
 		if got := c.do(command...); strings.Contains(got, "master\r\n") {
 			t.Errorf("%s: %s", command[0], got)
 		}
 	}
-	if err := f.promote(); err != nil {
+	if err := f.Promote(); err != nil {
 		t.Fatal(err)
 	}
 	if got := c.do("info", "replication") + c.do("role"); !strings.Contains(got, "role:master\r\n") || !strings.Contains(got, "$6\r\nmaster\r\n") {

@@ -32,7 +32,7 @@ func scriptCommands() []*command.Row {
 
 // SCRIPT LOAD script
 func cmdSCRIPTLOAD(c *client) error {
-	sc, err := c.e.scripts.cache.text(c.Args[2], true)
+	sc, err := c.e.scripts.cache.Text(c.Args[2], true)
 	if err != nil {
 		return err
 	}
@@ -44,14 +44,14 @@ func cmdSCRIPTLOAD(c *client) error {
 func cmdSCRIPTEXISTS(c *client) error {
 	c.Array(len(c.Args) - 2)
 	for _, sha := range c.Args[2:] {
-		c.Flag(c.e.scripts.cache.find(sha) != nil)
+		c.Flag(c.e.scripts.cache.Find(sha) != nil)
 	}
 	return nil
 }
 
 // SCRIPT SHOW sha1
 func cmdSCRIPTSHOW(c *client) error {
-	sc := c.e.scripts.cache.find(c.Args[2])
+	sc := c.e.scripts.cache.Find(c.Args[2])
 	if sc == nil {
 		return errNoSuchScript
 	}
@@ -72,7 +72,7 @@ func cmdSCRIPTFLUSH(c *client) error {
 	if err := c.syncOrAsync(errScriptFlush); err != nil {
 		return err
 	}
-	c.e.scripts.cache.flush()
+	c.e.scripts.cache.Flush()
 	c.OK()
 	return nil
 }

@@ -51,21 +51,8 @@ func cmdFLUSHALL(c *client) error { return flush(c, -1) }
 // FLUSHDB [ASYNC|SYNC]
 func cmdFLUSHDB(c *client) error { return flush(c, c.DB) }
 
-// flushesAtOnce reads the words that say when the memory is to be free.
-func (c *client) flushesAtOnce(words [][]byte) (sync bool, err error) {
-	switch {
-	case len(words) == 0:
-		return !c.e.settings.Bool("lazyfree-lazy-user-flush"), nil
-	case len(words) == 1 && command.EqualFold(words[0], "sync"):
-		return true, nil
-	case len(words) == 1 && command.EqualFold(words[0], "async"):
-		return false, nil
-	}
-	return false, command.ErrSyntax
-}
-
 func flush(c *client, db int) error {
-	sync, err := c.flushesAtOnce(c.Args[1:])
+	sync, err := c.FlushMode(c.Args[1:])
 	if err != nil {
 		return err
 	}
@@ -190,7 +177,7 @@ func cmdSHUTDOWN(c *client) error {
 	if !w.nosave && c.e.scripts.busy.Load() > 0 {
 		return c.e.scripts.busyError()
 	}
-	c.e.log.Warn("User requested shutdown...", "client", addr(c.conn.Remote()))
+	c.e.log.Warn("User requested shutdown...", "client", command.Addr(c.conn.Remote()))
 	c.awaitStop(w)
 	return nil
 }

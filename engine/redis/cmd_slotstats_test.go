@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 	"github.com/cachesrv/cachesrv/engine/redis/replay"
 )
 
@@ -53,7 +54,7 @@ func TestSlotStats(t *testing.T) {
 		{"cluster slot-stats orderby key-count limit 1 limit 2", twice}, {"cluster slot-stats orderby key-count asc desc limit 1", twice}, {"cluster slot-stats orderby key-count foo", badSyntax},
 	})
 	f := newRig(t, core.Options{}).client()
-	f.want("-"+errNoCluster.Error()+"\r\n", "cluster", "slot-stats", "slotsrange", "0", "1")
+	f.want("-"+clusternode.ErrNoCluster.Error()+"\r\n", "cluster", "slot-stats", "slotsrange", "0", "1")
 }
 
 // TestSlotUse counts bytes as they go over the wire, and only while the setting is on.
@@ -61,8 +62,8 @@ func TestSlotUse(t *testing.T) {
 	r := clusterRig(t)
 	c := r.client()
 	use := func() (in, out int64) {
-		u := &r.e.slotUses.all.Load()[15495]
-		return u.in.Load(), u.out.Load()
+		u := &r.e.cluster.Stats.All.Load()[15495]
+		return u.In.Load(), u.Out.Load()
 	}
 	c.want("+OK\r\n", "set", "a", "uncounted")
 	c.want("+OK\r\n", "config", "set", "cluster-slot-stats-enabled", "yes")
@@ -103,11 +104,11 @@ func TestSlotUseLater(t *testing.T) {
 	b := &blockRig{r, t, r.listen(), map[string]*wire{}}
 	c := r.client()
 	c.want("+OK\r\n", "config", "set", "cluster-slot-stats-enabled", "yes")
-	u := &r.e.slotUses.all.Load()[15495]
+	u := &r.e.cluster.Stats.All.Load()[15495]
 	want := func(when string, in, out int64, time bool) {
 		t.Helper()
-		if u.in.Load() != in || u.out.Load() != out || (u.nanos.Load() > 0) != time {
-			t.Errorf("%s: %d bytes in, %d out, %d ns; want %d and %d", when, u.in.Load(), u.out.Load(), u.nanos.Load(), in, out)
+		if u.In.Load() != in || u.Out.Load() != out || (u.Nanos.Load() > 0) != time {
+			t.Errorf("%s: %d bytes in, %d out, %d ns; want %d and %d", when, u.In.Load(), u.Out.Load(), u.Nanos.Load(), in, out)
 		}
 		c.want("+OK\r\n", "config", "resetstat")
 	}
@@ -161,8 +162,8 @@ func TestFlushSlot(t *testing.T) {
 	c.want(":1\r\n", "dbsize")
 	var moving core.Slots
 	moving.Add(15495, 15495)
-	f, want := slotFilter{table: r.e.table, slots: &moving}, request("cluster", "flushslot", "15495")
-	if got, err := f.pass(nil, []byte(request("cluster", "flushslot", "1")+want)); string(got) != want || err != nil {
+	f, want := clusternode.SlotFilter{Table: r.e.table, Slots: &moving}, request("cluster", "flushslot", "15495")
+	if got, err := f.Pass(nil, []byte(request("cluster", "flushslot", "1")+want)); string(got) != want || err != nil {
 		t.Errorf("the target of a move hears %q, %v, want %q", got, err, want)
 	}
 	words := [][]byte{[]byte("CLUSTER"), []byte("FLUSHSLOT"), []byte("15495")}

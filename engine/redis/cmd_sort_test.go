@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // TestSort: the replies are those of redis-server 7.0.15, errors included (R17).
@@ -110,13 +111,13 @@ func TestSortAgainstSlice(t *testing.T) {
 }
 
 func TestSortKeys(t *testing.T) {
-	table := newTable(families())
+	table := command.NewTable(families())
 	for line, want := range map[string]string{
 		"sort k": "1 false", "sort k store d": "1 3 false", "sort k store d store e": "1 5 false", "sort k limit store x": "1 false", "sort k by store store d": "1 5 false",
 		"sort k get w*": "1 true", "sort k get # by nosort": "1 false", "sort k by w* store d": "1 5 true", "sort k store": "1 false", "sort k get": "1 false", "sort_ro k store d": "1 false",
 	} {
 		args := words(strings.Fields(line))
-		cmd := table.find(args[0])
+		cmd := table.Find(args[0])
 		var got []string
 		for walk := cmd.WalkKeys(args); walk.Next(); {
 			got = append(got, strconv.Itoa(walk.Arg))

@@ -42,7 +42,7 @@ func cmdEXEC(c *client) error {
 		return errExecAlone
 	}
 	err := t.execute(c)
-	for _, f := range t.after {
+	for _, f := range t.After {
 		c.outside(f)
 	}
 	if err != errHeld { // else it comes again

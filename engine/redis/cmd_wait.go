@@ -19,7 +19,7 @@ func waitCommands() []*command.Row {
 
 // WAIT numreplicas timeout
 func cmdWAIT(c *client) error {
-	if _, _, follows := c.e.follower.primary(); follows {
+	if _, _, follows := c.e.repl.Replica.PrimaryAddr(); follows {
 		return errWaitOnReplica
 	}
 	replicas, err := command.Integer(c.Args[1])
@@ -61,7 +61,7 @@ func cmdWAITAOF(c *client) error {
 	if err != nil {
 		return err
 	}
-	if _, _, follows := c.e.follower.primary(); follows {
+	if _, _, follows := c.e.repl.Replica.PrimaryAddr(); follows {
 		return errWaitAOFReplica
 	}
 	if local > 0 && !c.e.settings.Bool("appendonly") {
@@ -111,3 +111,8 @@ func cmdCLIENTUNBLOCK(c *client) error {
 	c.Flag(ok && o.public.blocked.Load().unblock(failed))
 	return nil
 }
+
+var (
+	errWaitOnReplica  error = command.ReplyError("ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if a replica is configured to be writable (which is not the default) writes to replicas are just local and are not propagated.")
+	errWaitAOFReplica error = command.ReplyError("ERR WAITAOF cannot be used with replica instances. Please also note that writes to replicas are just local and are not propagated.")
+)

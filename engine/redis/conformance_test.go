@@ -17,6 +17,8 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/scriptstore"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/snapshot"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
@@ -120,16 +122,16 @@ func (c conformance) coverage(t *testing.T) {
 	var some, body, large [core.MaxTypes]bool
 	f.eachItem(func(it core.Item) {
 		id := it.Type()
-		some[id], body[id], large[id] = true, body[id] || it.Owns(), large[id] || it.Bytes() >= piecesFrom
+		some[id], body[id], large[id] = true, body[id] || it.Owns(), large[id] || it.Bytes() >= snapshot.PiecesFrom
 	})
-	for _, typ := range r.e.table.types.All() {
+	for _, typ := range r.e.table.Types.All() {
 		switch {
 		case !some[typ.ID]:
 			t.Errorf("type %s has no sample in its family's testdata/samples.txt", typ.Name)
 		case !body[typ.ID] && !reflect.ValueOf(typ.Body).IsZero():
 			t.Errorf("type %s has no sample with a body", typ.Name)
 		case !large[typ.ID] && typ.Pieces != nil:
-			t.Errorf("type %s has no sample of %d bytes, which would migrate in pieces", typ.Name, piecesFrom)
+			t.Errorf("type %s has no sample of %d bytes, which would migrate in pieces", typ.Name, snapshot.PiecesFrom)
 		}
 	}
 	for _, key := range f.keyNames() {
@@ -208,7 +210,7 @@ func (c conformance) snapshot(t *testing.T) {
 	for _, version := range []int{rdb.Version, rdb.Valkey} {
 		r.setting("rdb-version", strconv.Itoa(version))
 		file := r.snapshot()
-		if s, err := (&FileCheck{e: r.e, libs: noLibraries}).Snapshots().Check(bytes.NewReader(file)); err != nil || s.ModuleRecords > 0 {
+		if s, err := (&FileCheck{e: r.e, libs: scriptstore.NoLibraries}).Snapshots().Check(bytes.NewReader(file)); err != nil || s.ModuleRecords > 0 {
 			t.Errorf("checking version %d: %v, %d unsupported records", version, err, s.ModuleRecords)
 		}
 

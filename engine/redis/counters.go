@@ -115,7 +115,7 @@ func (e *Engine) counters(serial int) *counters {
 	slot := &e.perWorker[uint(serial)%shards]
 	c := slot.Load()
 	if c == nil {
-		c = &counters{rows: make([]rowCounters, len(e.table.rows))}
+		c = &counters{rows: make([]rowCounters, len(e.table.Rows))}
 		if !slot.CompareAndSwap(nil, c) {
 			c = slot.Load()
 		}
@@ -220,11 +220,11 @@ func (e *Engine) resetStats() {
 	e.protocolErrors.Store(0)
 	e.evictedClients.Store(0)
 	e.shared.ExpiredFields.Store(0)
-	for _, n := range []*atomic.Int64{&e.replicas.figures.full, &e.replicas.figures.partial, &e.replicas.figures.refused, &e.replicas.figures.failed} {
+	for _, n := range []*atomic.Int64{&e.repl.Primary.Stats.Full, &e.repl.Primary.Stats.Partial, &e.repl.Primary.Stats.Refused, &e.repl.Primary.Stats.Failed} {
 		n.Store(0)
 	}
 	e.rates.reset()
-	e.slotUses.reset()
+	e.cluster.Stats.Reset()
 	e.store.ResetStats()
 	if s := e.server.Load(); s != nil {
 		s.ResetStats()

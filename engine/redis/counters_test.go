@@ -56,7 +56,7 @@ func TestPercentiles(t *testing.T) {
 // TestCountersOfManyWorkers: totals are right while workers, more than there are shards, count at once.
 func TestCountersOfManyWorkers(t *testing.T) {
 	e := newRig(t, core.Options{}).e
-	get := e.table.find([]byte("get"))
+	get := e.table.Find([]byte("get"))
 	var wg sync.WaitGroup
 	for serial := range 2 * shards {
 		wg.Add(1)

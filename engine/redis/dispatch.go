@@ -27,7 +27,7 @@ func (c *client) Feed(w *engine.Worker, in []byte) (taken int) {
 	if c.track != nil {
 		c.track.attend()
 	}
-	uses := c.e.slotUses.on.Load()
+	uses := c.e.cluster.Stats.On.Load()
 	looks := c.Tx.WorthWhile() && !lim.Unauthent
 	for taken < len(in) && !c.stopped {
 		args, n, err := c.parser.Next(in[taken:], w.Args, &lim)
@@ -110,10 +110,10 @@ func (c *client) finish() {
 	}
 	if c.Tx.Recorded() {
 		c.holdReplies()
-	} else if c.e.group.on {
+	} else if c.e.repl.Group.On {
 		c.holdReads()
 	}
-	c.looked = false
+	c.leasedRead = false
 	if c.e.trackers.casts.waiting.Load() {
 		c.e.trackers.casts.tell()
 	}
@@ -176,7 +176,7 @@ func (c *client) request() *command.Row {
 		err = c.withRoom(cmd)
 	}
 	if err == errHeld {
-		c.asked = false // when it comes again, ASKING counts for it once more
+		c.route.Asked = false // when it comes again, ASKING counts for it once more
 		if err = c.awaitStore(); !c.parked {
 			c.reject(cmd, err)
 		}
@@ -187,7 +187,7 @@ func (c *client) request() *command.Row {
 		c.fail(err)
 		c.st.row(cmd.ID).failed.Add(1)
 	}
-	if c.e.alert.Load()&alertMonitor != 0 {
+	if c.e.alert.Load()&command.AlertMonitor != 0 {
 		c.show(cmd, "", err != nil)
 	}
 	if c.overdrawn {
@@ -202,18 +202,18 @@ func (c *client) request() *command.Row {
 
 // lookup finds the row and checks the number of words.
 func (c *client) lookup() (*command.Row, error) {
-	cmd := c.e.table.find(c.Args[0])
+	cmd := c.e.table.Find(c.Args[0])
 	if cmd == nil {
 		if command.EqualFold(c.Args[0], "post") || command.EqualFold(c.Args[0], "host:") {
 			c.crossProtocol()
 			return nil, nil
 		}
-		return nil, errUnknown(c.Args)
+		return nil, command.ErrUnknown(c.Args)
 	}
 	if len(cmd.Subs) > 0 && len(c.Args) > 1 {
 		sub := cmd.Sub(c.Args[1])
 		if sub == nil && cmd.Flags&command.OwnSubs == 0 {
-			return nil, errUnknownSub(cmd, c.Args[1])
+			return nil, command.ErrUnknownSub(cmd, c.Args[1])
 		}
 		if sub != nil {
 			cmd = sub
@@ -256,8 +256,8 @@ func (c *client) admit(cmd *command.Row) error {
 			held = cmd.Flags&command.Free == 0
 		}
 	}
-	if !c.run.leased && c.e.group.leases.Load() {
-		if err := c.e.group.refuse(c, cmd); err != nil || c.parked {
+	if !c.run.leased && c.e.repl.Group.Leases.Load() {
+		if err := c.checkLease(cmd); err != nil || c.parked {
 			return err
 		}
 	}
@@ -266,21 +266,21 @@ func (c *client) admit(cmd *command.Row) error {
 	}
 	// CLIENT PAUSE and REPLICAOF first set their alert, then wait until everybody has left the store. So the alert is read after entering it:
 	// a request that does not see it yet is finished before the pause, or the new role, begins.
-	if alert := c.e.alert.Load(); alert&(alertPause|alertReplica|alertImport) != 0 {
-		if alert&alertImport != 0 && c.imports {
+	if alert := c.e.alert.Load(); alert&(command.AlertPause|command.AlertReplica|command.AlertImport) != 0 {
+		if alert&command.AlertImport != 0 && c.imports {
 			c.Tx.SeeDue()
 		}
-		if alert&alertPause != 0 && !c.monitor && c.link == nil && c.holdBack(cmd) {
+		if alert&command.AlertPause != 0 && !c.monitor && c.repl.Link == nil && c.holdBack(cmd) {
 			c.parked = true
 			return nil
 		}
-		if alert&alertReplica != 0 && !c.e.cluster.on {
-			if err := c.e.follower.refuse(c, cmd); err != nil {
+		if alert&command.AlertReplica != 0 && !c.e.cluster.On {
+			if err := c.refuseOnReplica(cmd); err != nil {
 				return err
 			}
 		}
 	}
-	if c.e.cluster.on { // routes change only while nobody is in the store
+	if c.e.cluster.On { // routes change only while nobody is in the store
 		if err := c.findSlot(cmd); err != nil || c.parked {
 			return err
 		}
@@ -320,8 +320,8 @@ func (c *client) execute(cmd *command.Row) error {
 	if cmd.Flags&command.Write != 0 && c.Tx.StepBack(c.DB, c.Keys) {
 		return errHeld
 	}
-	if c.seek.open() {
-		if err := c.seekKeys(c.Keys); err != nil {
+	if c.route.Open.Active() {
+		if err := c.Routing().CheckKeys(c.Keys); err != nil {
 			c.Tx.Unlock()
 			return err
 		}
@@ -362,7 +362,7 @@ func (c *client) alone(f func()) (err error) {
 		return errHeld
 	}
 	c.Tx.Exclusive(func() {
-		if c.e.alert.Load()&alertPause != 0 && !c.Tx.Replays() && c.pausedFor(c.Cmd) {
+		if c.e.alert.Load()&command.AlertPause != 0 && !c.Tx.Replays() && c.pausedFor(c.Cmd) {
 			err = errHeld
 			return
 		}
@@ -402,8 +402,8 @@ func (c *client) perform(cmd *command.Row) error {
 		c.st.dirty.Add(int64(c.Dirty))
 		switch {
 		case !c.Tx.Journalling():
-			if c.e.alert.Load()&alertReplica != 0 && !c.Tx.Replays() {
-				c.e.ownKeys.wrote(c.e, c.DB, c.Keys)
+			if c.e.alert.Load()&command.AlertReplica != 0 && !c.Tx.Replays() {
+				c.e.repl.LocalKeys.Wrote(&c.e.repl, c.DB, c.Keys)
 			}
 		case !c.Told:
 			if c.Replaced == nil {
@@ -420,13 +420,13 @@ func (c *client) perform(cmd *command.Row) error {
 func (c *client) Journal(words [][]byte) {
 	words = c.byOwnName(words)
 	if c.counts {
-		c.spread += len(c.e.replicas.online()) * wireBytes(words...)
+		c.spread += len(c.e.repl.Primary.Online()) * wireBytes(words...)
 	}
 	if c.script != nil {
 		c.script.record(c.DB, words)
 		return
 	}
-	if c.multi != nil && c.multi.running && !c.multi.recorded {
+	if c.multi != nil && c.multi.Running && !c.multi.recorded {
 		c.multi.recorded = true
 		c.Tx.Record(c.DB, wordMULTI)
 	}
@@ -454,6 +454,18 @@ func (c *client) crossProtocol() {
 	c.stopped = true
 	c.conn.Kill("HTTP request")
 	if c.e.attacks.due(time.Minute) {
-		c.e.log.Warn("Possible SECURITY ATTACK detected. A client sent POST or Host: commands, most likely a cross-protocol attack through a web browser. The connection was closed", "client", addr(c.conn.Remote()))
+		c.e.log.Warn("Possible SECURITY ATTACK detected. A client sent POST or Host: commands, most likely a cross-protocol attack through a web browser. The connection was closed", "client", command.Addr(c.conn.Remote()))
 	}
+}
+
+// byOwnName puts the original name into the words of a renamed command: replicas and the next start may have other names for it.
+func (c *client) byOwnName(words [][]byte) [][]byte {
+	row := c.Cmd
+	if row != nil && row.Parent != nil {
+		row = row.Parent
+	}
+	if row == nil || row.Called == row.Name || !command.EqualFold(words[0], row.Called) {
+		return words
+	}
+	return append([][]byte{[]byte(row.Name)}, words[1:]...)
 }

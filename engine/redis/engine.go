@@ -21,13 +21,17 @@ import (
 	"github.com/cachesrv/cachesrv/engine/delivery"
 	"github.com/cachesrv/cachesrv/engine/insight"
 	"github.com/cachesrv/cachesrv/engine/redis/acl"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/migrate"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/snapshot"
 	"github.com/cachesrv/cachesrv/engine/redis/latency"
 	"github.com/cachesrv/cachesrv/engine/redis/persistence"
 )
 
 // Version is the version of Redis whose commands and replies this engine follows.
-const Version = "7.2.0"
+const Version = command.Version
 
 // Engine is the Redis personality over one store. Its methods may be called from any goroutine.
 type Engine struct {
@@ -36,7 +40,7 @@ type Engine struct {
 	store    *core.Store
 	settings *config.Settings
 	log      hclog.Logger
-	table    *table
+	table    *command.Table
 	started  time.Time
 	runID    string
 	server   atomic.Pointer[engine.Server]
@@ -78,19 +82,13 @@ type Engine struct {
 
 	insight    *insight.Insight
 	data       persistence.Engine
-	walk       walking // of the last snapshot
+	snapshots  snapshot.Manager
 	stopping   stopping
-	changelog  changeLog
-	follower   *follower
-	origin     origin // of the data that was loaded
-	replicas   replicas
-	group      membership
-	cluster    clusterNode
-	moves      slotMoves
-	migrations migrations
-	ownKeys    ownKeys
+	repl       replication.Manager
+	ackWaits   ackWaits
+	cluster    clusternode.Node
+	migrations migrate.Pool
 	oomScore   oomScore
-	slotUses   slotUses
 
 	// What loops change lies behind what every request of every loop reads.
 	timed   atomic.Int64 // of those that wait, with a timeout
@@ -115,7 +113,7 @@ func newEngine(store *core.Store, settings *config.Settings, log hclog.Logger, f
 	}
 	e := &Engine{
 		store: store, settings: settings, log: log,
-		table:        newTable(families),
+		table:        command.NewTable(families),
 		started:      time.Now(),
 		runID:        hex.EncodeToString(id),
 		tracking:     settings.Value("latency-tracking"),
@@ -123,24 +121,23 @@ func newEngine(store *core.Store, settings *config.Settings, log hclog.Logger, f
 		clientMemory: settings.Value("maxmemory-clients"),
 		errorKinds:   xsync.NewMapOf[string, *xsync.Counter](),
 	}
-	if err := e.table.types.Define(store); err != nil {
+	if err := e.table.Types.Define(store); err != nil {
 		return nil, err
 	}
-	e.shared.Init(store, settings, log, e.table.types)
-	e.follower = newFollower(e)
-	e.changelog.init(e)
-	e.data.Init(kept{e}, store, settings, log, e.changelog.Log)
-	e.changelog.files(e.data.Files)
-	e.replicas.init(e)
-	e.cluster.init(e)
-	e.moves.init(e)
-	if err := e.group.init(e); err != nil {
+	e.shared.Init(store, settings, log, e.table)
+	e.scripts = newScripting(e)
+	e.snapshots.Init(host{e}, &e.shared, &e.data, &e.scripts.functions)
+	e.repl.Init(host{e}, &e.shared, &e.data, &e.snapshots, &e.alert, e.started)
+	e.data.Init(persistenceHost{e}, store, settings, log, e.repl.Changes.Log)
+	e.repl.Changes.SetFiles(e.data.Files)
+	e.cluster.Init(host{e}, &e.shared, &e.data, &e.snapshots, &e.repl, &e.alert, e.started)
+	e.migrations.Init(&e.data, e.cluster.On)
+	if err := e.repl.Start(); err != nil {
 		return nil, err
 	}
 	e.oomScore.init(e)
 	e.transactions.New = func() any { return new(transaction) }
 	e.agents.New = func() any { return new(agent) }
-	e.scripts = newScripting(e)
 	store.OnLost(e.lost)
 	e.shared.Events.Init(store, &e.registry)
 	e.registry.init(&e.shared.Events)
@@ -154,7 +151,7 @@ func newEngine(store *core.Store, settings *config.Settings, log hclog.Logger, f
 	if e.slow.out, err = delivery.New(settings.Get("slowlog-delivery"), e.slow.json); err != nil {
 		return nil, err
 	}
-	countSlots := func(string) { e.slotUses.count(e.cluster.on && settings.Bool("cluster-slot-stats-enabled")) }
+	countSlots := func(string) { e.cluster.Stats.Count(e.cluster.On && settings.Bool("cluster-slot-stats-enabled")) }
 	countSlots("")
 	settings.OnChange("cluster-slot-stats-enabled", countSlots)
 	settings.OnChange("slowlog-max-len", func(string) { e.slow.trim() })
@@ -174,17 +171,17 @@ func newEngine(store *core.Store, settings *config.Settings, log hclog.Logger, f
 	notify := settings.Value("notify-keyspace-events")
 	e.shared.Events.Ask(command.Class(notify.Int()))
 	settings.OnChange("notify-keyspace-events", func(string) { e.shared.Events.Ask(command.Class(notify.Int())) })
-	e.users = acl.NewBook(e.table.forRules())
+	e.users = acl.NewBook(forRules(e.table))
 	if err := e.openUsers(); err != nil {
 		return e, err
 	}
-	return e, e.shared.Start(e.table.families)
+	return e, e.shared.Start(e.table.Families)
 }
 
 // SetFiles says where the data is kept; without it that is the machine's file system. Call it before anything is loaded.
 func (e *Engine) SetFiles(files vfs.FS) {
 	e.data.SetFiles(files)
-	e.changelog.files(e.data.Files)
+	e.repl.Changes.SetFiles(e.data.Files)
 }
 
 // Attach gives the engine the server that runs it. Call it before Listen.
@@ -263,18 +260,6 @@ func (t *throttle) due(period time.Duration) bool {
 	now := time.Now().UnixNano()
 	last := t.last.Load()
 	return now-last >= int64(period) && t.last.CompareAndSwap(last, now)
-}
-
-// addr writes an address as CLIENT LIST does: ip:port, [ip6]:port, or a unix socket's path and :0.
-func addr(a net.Addr) string {
-	switch a := a.(type) {
-	case nil:
-		return "?:0"
-	case *net.UnixAddr:
-		return a.Name + ":0"
-	default:
-		return a.String()
-	}
 }
 
 func upper(s string) string { return strings.ToUpper(s) }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 func TestRefusal(t *testing.T) {
@@ -30,7 +31,7 @@ func TestAddr(t *testing.T) {
 		"127.0.0.1:80": &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 80}, "[::1]:80": &net.TCPAddr{IP: net.IPv6loopback, Port: 80},
 		"/run/x.sock:0": &net.UnixAddr{Name: "/run/x.sock", Net: "unix"}, "?:0": nil,
 	} {
-		if got := addr(a); got != want {
+		if got := command.Addr(a); got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}

@@ -3,8 +3,7 @@
 package redis
 
 import (
-	"fmt"
-
+	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
@@ -22,9 +21,6 @@ var (
 	errProtoInt      error = command.ReplyError("ERR Protocol version is not an integer or out of range")
 	errClientName    error = command.ReplyError("ERR Client names cannot contain spaces, newlines or special characters.")
 	errDebugOff      error = command.ReplyError("ERR DEBUG command not allowed. If the enable-debug-command option is set to \"local\", you can run it from a local connection, otherwise you need to set this option in the configuration file, and then restart the server.")
-	errNoCluster     error = command.ReplyError("ERR This instance has cluster support disabled")
-	errSlot          error = command.ReplyError("ERR Invalid slot")
-	errSlotOrCount   error = command.ReplyError("ERR Invalid slot or number of keys")
 	errClusterSelect error = command.ReplyError("ERR SELECT is not allowed in cluster mode")
 	errClusterSwap   error = command.ReplyError("ERR SWAPDB is not allowed in cluster mode")
 	errLoading       error = command.ReplyError("LOADING Redis is loading the dataset in memory")
@@ -37,10 +33,6 @@ var (
 	errStop          error = command.ReplyError("ERR Errors trying to SHUTDOWN. Check logs.")
 	errModuleOff     error = command.ReplyError("ERR MODULE command not allowed. If the enable-module-command option is set to \"local\", you can run it from a local connection, otherwise you need to set this option in the configuration file, and then restart the server.")
 	errNoRewrite     error = command.ReplyError("ERR The server is running without a config file")
-	errKeyNoArgs     error = command.ReplyError("ERR The command has no key arguments")
-	errBadCommand    error = command.ReplyError("ERR Invalid command specified")
-	errBadArgCount   error = command.ReplyError("ERR Invalid number of arguments specified for command")
-	errBadArguments  error = command.ReplyError("ERR Invalid arguments specified for command")
 )
 
 // The errors of transactions.
@@ -53,22 +45,6 @@ var (
 	errExecAbort    error = command.ReplyError("EXECABORT Transaction discarded because of previous errors.")
 )
 
-// errUnknown names the command and the start of its arguments.
-func errUnknown(args [][]byte) error {
-	var list []byte
-	for _, a := range args[1:] {
-		if len(list) >= 128 {
-			break
-		}
-		list = fmt.Appendf(list, "'%s' ", command.CString(a, 128-len(list)))
-	}
-	return command.Errorf("ERR unknown command '%s', with args beginning with: %s", command.CString(args[0], 128), list)
-}
-
-func errUnknownSub(cmd *command.Row, word []byte) error {
-	return command.Errorf("ERR unknown subcommand '%s'. Try %s HELP.", command.CString(word, 128), upper(cmd.Name))
-}
-
 // errSubSyntax is for a subcommand with more arguments than it takes, which its arity does not tell.
 func errSubSyntax(c *client) error {
 	return command.Errorf("ERR unknown subcommand or wrong number of arguments for '%s'. Try %s HELP.", command.CString(c.Args[1], 128), upper(c.Cmd.Parent.Name))
@@ -79,9 +55,4 @@ func errListening(cmd *command.Row) error {
 	return command.Errorf("ERR Can't execute '%s': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context", cmd.Full)
 }
 
-var (
-	errMigrateKeys  error = command.ReplyError("ERR When using MIGRATE KEYS option, the key argument must be set to the empty string")
-	errMigrateDial  error = command.ReplyError("IOERR error or timeout connecting to the client")
-	errMigrateWrite error = command.ReplyError("IOERR error or timeout writing to target instance")
-	errMigrateRead  error = command.ReplyError("IOERR error or timeout reading to target instance")
-)
+var errClosing = engine.ErrStopped

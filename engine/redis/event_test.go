@@ -192,7 +192,7 @@ var quietChanges = map[string]string{
 // Every command that changes something announces a key of it.
 func TestEveryChangeIsAnnounced(t *testing.T) {
 	r := newRig(t, core.Options{})
-	for _, cmd := range r.e.table.rows {
+	for _, cmd := range r.e.table.Rows {
 		text, ok := changes[cmd.Full]
 		if cmd.Flags&command.Write == 0 && !ok || cmd.Run == nil {
 			continue

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 const (
@@ -96,7 +97,7 @@ func (e *Engine) evictClients(limit int64, mine *engine.Conn) (gone bool) {
 		}
 		total -= h.mem
 		e.evictedClients.Add(1)
-		e.log.Warn("connection closed: maxmemory-clients reached", "client", addr(h.conn.Remote()), "bytes", h.mem)
+		e.log.Warn("connection closed: maxmemory-clients reached", "client", command.Addr(h.conn.Remote()), "bytes", h.mem)
 		h.c.setBit(bitClosing, true)
 		h.conn.Kill("maxmemory-clients")
 		gone = gone || h.conn == mine

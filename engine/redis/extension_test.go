@@ -413,7 +413,7 @@ func TestConflictingTypesAreRefused(t *testing.T) {
 	} {
 		f := jarFamily(false)
 		spoil(f.Types[1])
-		if !panics(func() { newTable([]command.Family{f}) }) {
+		if !panics(func() { command.NewTable([]command.Family{f}) }) {
 			t.Errorf("%s: accepted", name)
 		}
 	}

@@ -5,7 +5,12 @@ package redis
 import (
 	"slices"
 
+	"github.com/cachesrv/cachesrv/config"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/introspect"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/migrate"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/bitmaps"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/generic"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/geos"
@@ -48,11 +53,11 @@ func serverFamily() command.Family {
 		clientCommands(),
 		waitCommands(),
 		memoryCommands(),
-		migrateCommands(),
+		migrate.Commands(),
 		serverCommands(),
 		aclCommands(),
 		configCommands(),
-		commandCommands(),
+		introspect.Commands(),
 		debugCommands(),
 		slowlogCommands(),
 		commandlogCommands(),
@@ -60,9 +65,8 @@ func serverFamily() command.Family {
 		monitorCommands(),
 		latencyCommands(),
 		cachesrvCommands(),
-		clusterCommands(),
-		replicationCommands(),
-		replicaofCommands(),
+		clusternode.Commands(),
+		replication.Commands(),
 		moduleCommands(),
 		persistCommands(),
 	)}
@@ -78,3 +82,11 @@ func server(run func(*client) error) func(*command.Context) error {
 
 // clientOf returns the client that embeds c.
 func clientOf(c *command.Context) *client { return c.Host.(*client) }
+
+// familiesFor is families, and what only members of groups know.
+func familiesFor(s *config.Settings) []command.Family {
+	if s.Get("group") == "" {
+		return families()
+	}
+	return append(families(), command.Family{Commands: replication.SentinelCommands()})
+}

@@ -236,7 +236,7 @@ func TestF7FailedSyncEverySec(t *testing.T) {
 		c.push()
 	}
 	l.eventually("the log is given up and written anew, and on the disk", func() bool { // on a busy machine the last ones may have come to the new file
-		log, end := l.e.data.Log(), l.e.changelog.End()
+		log, end := l.e.data.Log(), l.e.repl.Changes.End()
 		return newest(broken) != "appendonly.aof.1.incr.aof" && log.Good() && log.Synced() >= end
 	})
 	first := c.acked

@@ -132,7 +132,7 @@ func bulk(s string) string { return "$" + strconv.Itoa(len(s)) + "\r\n" + s + "\
 
 // loadSnapshot fills the store with an RDB file, in addition to what is there.
 func (e *Engine) loadSnapshot(r io.Reader, size int64) error {
-	_, err := (&loader{e: e, Loading: persistence.Loading{Size: size}}).load(r)
+	_, err := e.snapshots.NewLoader(persistence.Loading{Size: size}).Load(r)
 	return err
 }
 

@@ -16,20 +16,16 @@ var configRows = []infoRow{
 
 func exporterSamples(r *reading, give func(stat.Sample)) {
 	stat.Samples(configRows, r, give)
-	if p := r.primary(); p != nil {
+	if host, port, ok := r.repl.Primary(); ok {
 		give(stat.Sample{Name: "slave_info", Kind: stat.KindGauge, Help: "1 on a replica, with its primary as labels.", Value: 1, Labels: []stat.Label{
-			{Name: "master_host", Value: p.host}, {Name: "master_port", Value: strconv.Itoa(p.port)},
+			{Name: "master_host", Value: host}, {Name: "master_port", Value: strconv.Itoa(port)},
 			{Name: "read_only", Value: strconv.Itoa(command.FlagOf(r.e.settings.Bool("replica-read-only")))},
 		}})
 	}
 }
 
 // labelled is a thing whose samples have more labels than its name.
-type labelled interface{ labels() []stat.Label }
-
-func (f replicaFigures) labels() []stat.Label {
-	return []stat.Label{{Name: "slave_ip", Value: f.ip}, {Name: "slave_port", Value: strconv.Itoa(f.port)}}
-}
+type labelled interface{ Labels() []stat.Label }
 
 // maxClients is the setting, or less if the limit of open files allows no more.
 func (e *Engine) maxClients() int64 {

@@ -15,7 +15,7 @@ import (
 )
 
 var commandRows = each[rowTotals]{prefix: "cmdstat_", label: "cmd", visit: func(r *reading, one func(string, rowTotals)) {
-	for _, cmd := range r.e.table.rows {
+	for _, cmd := range r.e.table.Rows {
 		if t := r.e.totals(cmd.ID); t.calls > 0 || t.rejected > 0 || t.failed > 0 {
 			one(cmd.Full, t)
 		}
@@ -78,7 +78,7 @@ func (latencyRows) each(r *reading, one func(cmd *command.Row, shares []float64,
 	if len(shares) == 0 {
 		return
 	}
-	for _, cmd := range r.e.table.rows {
+	for _, cmd := range r.e.table.Rows {
 		t := r.e.totals(cmd.ID)
 		if t.times == nil {
 			continue
@@ -102,7 +102,7 @@ func (s latencyRows) lines(r *reading, out *infoText) {
 }
 
 func (s latencyRows) samples(r *reading, give func(stat.Sample)) {
-	for _, cmd := range r.e.table.rows {
+	for _, cmd := range r.e.table.Rows {
 		if t := r.e.totals(cmd.ID); t.times != nil {
 			give(stat.Sample{Name: "commands_latencies_usec", Kind: stat.KindHistogram, Help: "Microseconds that the calls of a command took.",
 				Labels: []stat.Label{{Name: "cmd", Value: cmd.Full}}, Histogram: t.histogram()})

@@ -19,32 +19,14 @@ var persistenceRows = []infoRow{
 		}
 		return nil
 	}),
-	stat.Text("async_loading", func(r *reading) any { return command.FlagOf(r.e.follower.loadsBeside()) }),
+	stat.Text("async_loading", func(r *reading) any { return command.FlagOf(r.e.repl.Replica.LoadsStaged()) }),
 	// What is copied here is what waits to be written.
-	stat.Gauge("current_cow_peak", "Peak bytes buffered for the disk by the running snapshot.", "current_cow_peak_bytes", func(r *reading) any { return r.e.spoolFigures().peak }),
-	stat.Gauge("current_cow_size", "Bytes buffered for the disk by the running snapshot.", "current_cow_size_bytes", func(r *reading) any { return r.e.spoolFigures().waiting }),
-	stat.Text("current_cow_size_age", func(r *reading) any { return r.e.spoolFigures().age }),
-	stat.Text("current_fork_perc", func(r *reading) any { return hundredths(r.e.walked()) }),
-	stat.Gauge("current_save_keys_processed", "Keys that the running snapshot has written.", "", func(r *reading) any { done, _ := r.e.walked(); return done }),
-	stat.Gauge("current_save_keys_total", "Keys of the running snapshot.", "", func(r *reading) any { _, keys := r.e.walked(); return keys }),
-}
-
-// spoolFigures are those of the snapshot that is being written.
-type spoolFigures struct{ waiting, peak, age int64 }
-
-func (e *Engine) spoolFigures() (f spoolFigures) {
-	if s := e.walk.spool.Load(); s != nil {
-		f = spoolFigures{s.bytes(), s.peak.Load(), int64(time.Since(s.began) / time.Second)}
-	}
-	return f
-}
-
-// walked are the keys that the running snapshot has written, and all of them.
-func (e *Engine) walked() (done, keys int64) {
-	if e.data.Working() == persistence.NoJob {
-		return 0, 0
-	}
-	return e.walk.walked.Load(), e.walk.keys.Load()
+	stat.Gauge("current_cow_peak", "Peak bytes buffered for the disk by the running snapshot.", "current_cow_peak_bytes", func(r *reading) any { return r.e.snapshots.Buffers().Peak }),
+	stat.Gauge("current_cow_size", "Bytes buffered for the disk by the running snapshot.", "current_cow_size_bytes", func(r *reading) any { return r.e.snapshots.Buffers().Waiting }),
+	stat.Text("current_cow_size_age", func(r *reading) any { return r.e.snapshots.Buffers().Age }),
+	stat.Text("current_fork_perc", func(r *reading) any { return command.Hundredths(r.e.snapshots.Walked()) }),
+	stat.Gauge("current_save_keys_processed", "Keys that the running snapshot has written.", "", func(r *reading) any { done, _ := r.e.snapshots.Walked(); return done }),
+	stat.Gauge("current_save_keys_total", "Keys of the running snapshot.", "", func(r *reading) any { _, keys := r.e.snapshots.Walked(); return keys }),
 }
 
 var saveRows = []infoRow{
@@ -55,7 +37,7 @@ var saveRows = []infoRow{
 	stat.Gauge("rdb_last_bgsave_time_sec", "Seconds that the latest snapshot took, -1 if none.", "rdb_last_bgsave_duration_sec", func(r *reading) any { return wholeSeconds(r.saves().Took) }),
 	stat.Gauge("rdb_current_bgsave_time_sec", "Seconds that the running snapshot has taken, -1 if none.", "rdb_current_bgsave_duration_sec", func(r *reading) any { return wholeSeconds(r.saves().Running) }),
 	stat.Counter("rdb_saves", "Snapshots that were saved.", "rdb_saves_total", func(r *reading) any { return r.saves().Saved }),
-	stat.Gauge("rdb_last_cow_size", "Peak bytes buffered for the disk by the latest snapshot.", "rdb_last_cow_size_bytes", func(r *reading) any { return r.e.walk.lastPeak.Load() }),
+	stat.Gauge("rdb_last_cow_size", "Peak bytes buffered for the disk by the latest snapshot.", "rdb_last_cow_size_bytes", func(r *reading) any { return r.e.snapshots.Stats.LastPeak.Load() }),
 	stat.Gauge("rdb_last_load_keys_expired", "Keys that had expired when they were loaded.", "rdb_last_load_expired_keys", func(r *reading) any { _, gone := r.e.data.Progress.Loaded(); return gone }),
 	stat.Gauge("rdb_last_load_keys_loaded", "Keys that were loaded.", "rdb_last_load_loaded_keys", func(r *reading) any { keys, _ := r.e.data.Progress.Loaded(); return keys }),
 }
@@ -124,7 +106,7 @@ var loadingRows = []infoRow{
 	stat.Gauge("loading_total_bytes", "Total bytes of the files being loaded.", "", whileLoading(func(f persistence.LoadFigures) any { return f.Total })),
 	stat.Text("loading_rdb_used_mem", whileLoading(func(f persistence.LoadFigures) any { return f.Used })),
 	stat.Gauge("loading_loaded_bytes", "Bytes loaded so far.", "", whileLoading(func(f persistence.LoadFigures) any { return f.Done })),
-	stat.Text("loading_loaded_perc", whileLoading(func(f persistence.LoadFigures) any { return hundredths(f.Done, f.Total) })),
+	stat.Text("loading_loaded_perc", whileLoading(func(f persistence.LoadFigures) any { return command.Hundredths(f.Done, f.Total) })),
 	stat.Gauge("loading_eta_seconds", "Estimated seconds until loading completes.", "", whileLoading(func(f persistence.LoadFigures) any { return f.Left })),
 }
 

@@ -25,7 +25,7 @@ var serverRows = []infoRow{
 	stat.Text("redis_git_dirty", zero),
 	stat.Text("redis_build_id", func(*reading) any { return buildID() }),
 	stat.Text("redis_mode", func(r *reading) any {
-		if r.e.cluster.on {
+		if r.e.cluster.On {
 			return "cluster"
 		}
 		return "standalone"
@@ -53,7 +53,7 @@ var serverRows = []infoRow{
 	stat.Text("config_loads", func(r *reading) any { return r.e.settings.Loads() }), // who has sent SIGHUP sees here that all is done
 	stat.Gauge("io_threads_active", "1 while more than one network loop runs.", "", func(r *reading) any { return command.FlagOf(r.net().Loops > 1) }),
 	stat.Text("shutdown_in_milliseconds", func(r *reading) any {
-		if end := r.e.stopping.deadline.Load(); end != 0 {
+		if end := r.e.repl.ShutdownDeadline.Load(); end != 0 {
 			return max(end-time.Now().UnixMilli(), 0)
 		}
 		return nil
@@ -118,7 +118,7 @@ func listenerLines(addrs []engine.Address) (lines []string) {
 }
 
 var clientRows = []infoRow{
-	stat.Gauge("connected_clients", "Client connections, excluding replicas.", "", func(r *reading) any { return max(r.conns().count-len(r.replicas()), 0) }),
+	stat.Gauge("connected_clients", "Client connections, excluding replicas.", "", func(r *reading) any { return max(r.conns().count-len(r.repl.Replicas()), 0) }),
 	stat.Text("cluster_connections", zero),
 	stat.Gauge("maxclients", "Connection limit.", "max_clients", func(r *reading) any { return r.conns().most }),
 	stat.Gauge("client_recent_max_input_buffer", "Size of the largest current client input buffer.", "client_recent_max_input_buffer_bytes", func(r *reading) any { return r.conns().input }),
@@ -174,7 +174,7 @@ func readCPU() (f cpuFigures) {
 }
 
 var clusterRows = []infoRow{
-	stat.Gauge("cluster_enabled", "1 in cluster mode.", "", func(r *reading) any { return command.FlagOf(r.e.cluster.on || r.e.cluster.single.Load()) }),
+	stat.Gauge("cluster_enabled", "1 in cluster mode.", "", func(r *reading) any { return command.FlagOf(r.e.cluster.On || r.e.cluster.Standalone.Load()) }),
 }
 
 var debugRows = []infoRow{

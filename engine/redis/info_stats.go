@@ -15,16 +15,16 @@ var statsRows = []infoRow{
 	stat.Text("instantaneous_ops_per_sec", func(r *reading) any { return int64(r.rates().calls) }),
 	stat.Counter("total_net_input_bytes", "Bytes read from clients.", "net_input_bytes_total", func(r *reading) any { return r.net().BytesIn }),
 	stat.Counter("total_net_output_bytes", "Bytes sent to clients.", "net_output_bytes_total", func(r *reading) any { return r.net().BytesOut }),
-	stat.Counter("total_net_repl_input_bytes", "Bytes received from primaries.", "net_repl_input_bytes_total", func(r *reading) any { return r.e.replicas.figures.received.Load() + r.fromPrimary() }),
-	stat.Counter("total_net_repl_output_bytes", "Bytes that were sent to replicas.", "net_repl_output_bytes_total", func(r *reading) any { return r.e.replicas.figures.sent.Load() + r.sentToReplicas() }),
+	stat.Counter("total_net_repl_input_bytes", "Bytes received from primaries.", "net_repl_input_bytes_total", func(r *reading) any { return r.e.repl.Primary.Stats.Received.Load() + r.repl.FromPrimary() }),
+	stat.Counter("total_net_repl_output_bytes", "Bytes that were sent to replicas.", "net_repl_output_bytes_total", func(r *reading) any { return r.e.repl.Primary.Stats.Sent.Load() + r.repl.SentToReplicas() }),
 	stat.Text("instantaneous_input_kbps", func(r *reading) any { return digits(r.rates().input/1024, 2) }),
 	stat.Text("instantaneous_output_kbps", func(r *reading) any { return digits(r.rates().output/1024, 2) }),
 	stat.Text("instantaneous_input_repl_kbps", func(*reading) any { return "0.00" }),
 	stat.Text("instantaneous_output_repl_kbps", func(*reading) any { return "0.00" }),
 	stat.Counter("rejected_connections", "Connections that were refused.", "rejected_connections_total", func(r *reading) any { return r.net().Rejected }),
-	stat.Counter("sync_full", "Full syncs with replicas.", "replica_resyncs_full", func(r *reading) any { return r.e.replicas.figures.full.Load() }),
-	stat.Counter("sync_partial_ok", "Accepted partial resync requests.", "replica_partial_resync_accepted", func(r *reading) any { return r.e.replicas.figures.partial.Load() }),
-	stat.Counter("sync_partial_err", "Rejected partial resync requests.", "replica_partial_resync_denied", func(r *reading) any { return r.e.replicas.figures.refused.Load() }),
+	stat.Counter("sync_full", "Full syncs with replicas.", "replica_resyncs_full", func(r *reading) any { return r.e.repl.Primary.Stats.Full.Load() }),
+	stat.Counter("sync_partial_ok", "Accepted partial resync requests.", "replica_partial_resync_accepted", func(r *reading) any { return r.e.repl.Primary.Stats.Partial.Load() }),
+	stat.Counter("sync_partial_err", "Rejected partial resync requests.", "replica_partial_resync_denied", func(r *reading) any { return r.e.repl.Primary.Stats.Refused.Load() }),
 	stat.Counter("expired_subkeys", "Fields of hashes that expired.", "expired_subkeys_total", func(r *reading) any { return r.e.shared.ExpiredFields.Load() }),
 	stat.Counter("expired_keys", "Keys that expired.", "expired_keys_total", func(r *reading) any { return r.store().Expired }),
 	stat.Text("expired_stale_perc", func(*reading) any { return "0.00" }),
@@ -42,8 +42,8 @@ var statsRows = []infoRow{
 	stat.Gauge("pubsubshard_channels", "Shard channels with subscribers.", "", func(r *reading) any { return r.e.registry.shards.Size() }),
 	stat.Text("latest_fork_usec", zero),
 	stat.Text("total_forks", zero),
-	stat.Text("migrate_cached_sockets", func(r *reading) any { return r.e.migrations.size() }),
-	stat.Text("slave_expires_tracked_keys", func(r *reading) any { return r.e.ownKeys.size() }),
+	stat.Text("migrate_cached_sockets", func(r *reading) any { return r.e.migrations.Size() }),
+	stat.Text("slave_expires_tracked_keys", func(r *reading) any { return r.e.repl.LocalKeys.Size() }),
 	stat.Gauge("active_defrag_hits", "Blocks that the compactor has moved.", "defrag_hits", func(r *reading) any { return r.store().Moved }),
 	stat.Text("active_defrag_misses", zero),
 	stat.Text("active_defrag_key_hits", zero),
@@ -53,7 +53,7 @@ var statsRows = []infoRow{
 	stat.Gauge("tracking_total_keys", "Keys tracked for client-side caching.", "", func(r *reading) any { keys, _ := r.e.store.Tracked(); return keys }),
 	stat.Gauge("tracking_total_items", "Tracked pairs of key and client.", "", func(r *reading) any { _, items := r.e.store.Tracked(); return items }),
 	stat.Gauge("tracking_total_prefixes", "Key prefixes tracked in broadcast mode.", "", func(r *reading) any { return r.e.trackers.casts.size() }),
-	stat.Counter("unexpected_error_replies", "Commands of the primary that have failed on this replica.", "unexpected_error_replies_total", func(r *reading) any { return r.e.replicas.figures.failed.Load() }),
+	stat.Counter("unexpected_error_replies", "Commands of the primary that have failed on this replica.", "unexpected_error_replies_total", func(r *reading) any { return r.e.repl.Primary.Stats.Failed.Load() }),
 	stat.Counter("total_error_replies", "Error replies.", "", func(r *reading) any { return r.e.errorsTotal.Load() }),
 	stat.Counter("dump_payload_sanitizations", "RESTORE payloads that were validated; every payload is validated in full.", "", func(r *reading) any { return r.e.restores() }),
 	stat.Counter("total_reads_processed", "Reads from connections.", "", func(r *reading) any { return r.net().Reads }),
@@ -94,14 +94,14 @@ func (e *Engine) countFigures() (f countFigures) {
 // restores is how many payloads have been read.
 func (e *Engine) restores() (n int64) {
 	for _, name := range []string{"restore", "restore-asking"} {
-		n += e.totals(e.table.original(name).ID).calls
+		n += e.totals(e.table.Original(name).ID).calls
 	}
 	return n
 }
 
 // commandTime is how long commands have run, together.
 func (e *Engine) commandTime() (sum time.Duration) {
-	for _, cmd := range e.table.rows {
+	for _, cmd := range e.table.Rows {
 		sum += time.Duration(e.totals(cmd.ID).nanos)
 	}
 	return sum

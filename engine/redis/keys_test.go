@@ -97,11 +97,11 @@ func TestKeysDeclaredAreKeysTouched(t *testing.T) {
 	c := r.client()
 	tx := r.store.NewTx()
 	touchedBy := map[string]map[int]bool{}
-	for _, row := range r.e.table.rows {
+	for _, row := range r.e.table.Rows {
 		if !row.HasKeys() || row.Flags&command.OwnLocks != 0 { // of scripts, TestScriptKeys shows it
 			continue
 		}
-		rnd := rand.New(rand.NewPCG(1, uint64(nameHash([]byte(row.Full))))) // its own: a new row changes no other's lines
+		rnd := rand.New(rand.NewPCG(1, uint64(command.NameHash([]byte(row.Full))))) // its own: a new row changes no other's lines
 		c.do("flushall")
 		seen := map[int]bool{}
 		touchedBy[row.Full] = seen

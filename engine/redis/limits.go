@@ -7,6 +7,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 )
 
 // unsettled are the limits of a connection whose client has to authenticate first: a kilobyte of replies is enough
@@ -14,7 +15,7 @@ import (
 var unsettled = engine.Limits{OutHard: 1 << 10, QueryMax: 256 << 10}
 
 // leastForReplicas is the lowest limit of what waits for a replica.
-const leastForReplicas = 4 * sendAhead
+const leastForReplicas = 4 * replication.SendAhead
 
 // limitClients gives the server the limits that the settings name. Where no password is needed, the first request may be as long as any other.
 func (e *Engine) limitClients() {

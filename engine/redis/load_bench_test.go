@@ -15,6 +15,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/cluster"
 	"github.com/cachesrv/cachesrv/engine/group"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 )
 
 // loadKeys is how many members, fields or keys there are: more than the caches hold. LOAD_KEYS is another number, for tools that run everything fifty times slower.
@@ -107,10 +108,11 @@ func (r *rig) serveAllSlots() {
 	e := r.e
 	one := &cluster.Shard{ID: "shard", Group: &group.State{Primary: "node", Members: []group.Member{{ID: "node"}}}}
 	one.Slots.Add(0, core.SlotCount-1)
-	e.cluster.on, e.group.on = true, true
-	e.cluster.routes.Store(newRoutes(&cluster.State{Shards: []*cluster.Shard{one}}, "node", true))
-	e.group.leases.Store(true)
-	e.group.Grant(time.Now().Add(time.Hour))
+	e.cluster.Enable()
+	e.repl.Group.On = true
+	e.cluster.Routes.Store(clusternode.NewRoutes(&cluster.State{Shards: []*cluster.Shard{one}}, "node", true))
+	e.repl.Group.Leases.Store(true)
+	e.repl.Group.Grant(time.Now().Add(time.Hour))
 }
 
 func (l *load) run(b *testing.B) {

@@ -145,8 +145,8 @@ func TestAKeyTwiceIsDamage(t *testing.T) {
 		t.Error(err)
 	}
 	merged := newRig(t, core.Options{})
-	l := &loader{e: merged.e, Loading: persistence.Loading{Merge: true}}
-	if _, err := l.load(bytes.NewReader(file)); err != nil {
+	l := merged.e.snapshots.NewLoader(persistence.Loading{Merge: true})
+	if _, err := l.Load(bytes.NewReader(file)); err != nil {
 		t.Error(err)
 	}
 }
@@ -158,8 +158,8 @@ func TestABaseKeepsWhatHasExpired(t *testing.T) {
 	file := append(r.snapshot(), "tail"...)
 	to := newRig(t, core.Options{})
 	to.now.Add(1000)
-	l := &loader{e: to.e, Loading: persistence.Loading{Expired: true}}
-	rest, err := l.load(bytes.NewReader(file))
+	l := to.e.snapshots.NewLoader(persistence.Loading{Expired: true})
+	rest, err := l.Load(bytes.NewReader(file))
 	if err != nil || to.store.Len(0) != 1 {
 		t.Fatalf("%d keys, %v", to.store.Len(0), err)
 	}

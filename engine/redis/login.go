@@ -12,6 +12,7 @@ import (
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/redis/acl"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 var wordDefault = []byte(acl.DefaultName)
@@ -36,11 +37,11 @@ func (e *Engine) openUsers() error {
 		}
 	})
 	for _, line := range s.Directive("rename-command") {
-		if err := e.table.rename(line.Words[0], line.Words[1]); err != nil {
+		if err := e.table.Rename(line.Words[0], line.Words[1]); err != nil {
 			return &config.Error{Where: line.Where, Setting: line.Name, Err: err}
 		}
 	}
-	if err := e.table.renameAll(s.Get("rename-commands")); err != nil {
+	if err := e.table.RenameAll(s.Get("rename-commands")); err != nil {
 		return &config.Error{Where: s.Source("rename-commands"), Setting: "rename-commands", Err: err}
 	}
 	lines, file := s.Directive("user"), s.Get("aclfile")
@@ -87,7 +88,7 @@ func (e *Engine) setPasswords(users *acl.Book) {
 
 // CheckUser checks the rules of a user as a start would.
 func CheckUser(name string, rules ...string) error {
-	err := acl.NewBook(newTable(families()).forRules()).Define(append([]string{name}, rules...))
+	err := acl.NewBook(forRules(command.NewTable(families()))).Define(append([]string{name}, rules...))
 	if err != nil {
 		return errors.New(hidePassword(err))
 	}

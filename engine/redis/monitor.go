@@ -12,19 +12,6 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-// The reasons for which the dispatcher looks twice at a request. While there are none, they cost one load of a word that nobody writes.
-const (
-	alertMonitor     uint32 = 1 << iota // somebody is shown the commands
-	alertPause                          // clients are paused
-	alertLoading                        // the data is being loaded
-	alertUnsaved                        // snapshots fail
-	alertUnlogged                       // the append-only file cannot be written
-	alertFewReplicas                    // fewer than min-replicas-to-write
-	alertReplica                        // this is a replica
-	alertSizes                          // the size of each request or reply matters to COMMANDLOG
-	alertImport                         // data is being imported
-)
-
 // monitors is who watches.
 type monitors struct {
 	mu   sync.RWMutex // guards list; held for reading while a line is handed to them, so that who has left gets no more
@@ -45,7 +32,7 @@ func (e *Engine) addMonitor(c *client, filter *monitorFilter) {
 	ms.mu.Lock()
 	defer ms.mu.Unlock()
 	ms.list = append(ms.list, monitor{c, filter})
-	e.alert.Or(alertMonitor)
+	e.alert.Or(command.AlertMonitor)
 }
 
 // endMonitor makes c an ordinary client again.
@@ -60,7 +47,7 @@ func (c *client) endMonitor() {
 	defer ms.mu.Unlock()
 	ms.list = slices.DeleteFunc(ms.list, func(m monitor) bool { return m.client == c })
 	if len(ms.list) == 0 {
-		c.e.alert.And(^alertMonitor)
+		c.e.alert.And(^command.AlertMonitor)
 	}
 }
 
@@ -112,7 +99,7 @@ func (c *client) origin() string {
 	if c.conn.Unix() {
 		return "unix:" + c.conn.Local().String()
 	}
-	return addr(c.conn.Remote())
+	return command.Addr(c.conn.Remote())
 }
 
 // appendShown writes the line of c's current request; false: it would be longer than most, if that is not 0.

@@ -61,9 +61,9 @@ func (c *client) readMonitorFilter(args [][]byte) (*monitorFilter, error) {
 		} else if v, ok := s.Option("match"); ok {
 			f.patterns = append(f.patterns, bytes.Clone(v))
 		} else if v, ok := s.Option("command"); ok {
-			cmd := c.e.table.findFull(v)
+			cmd := c.e.table.FindFull(v)
 			if cmd == nil {
-				return nil, errUnknown([][]byte{v})
+				return nil, command.ErrUnknown([][]byte{v})
 			}
 			f.commands = append(f.commands, cmd)
 		} else if v, ok := s.Option("db"); ok {

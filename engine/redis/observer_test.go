@@ -22,7 +22,7 @@ import (
 // attachShadow compares values by their DUMP payloads, which include field TTLs and consumer groups.
 func (r *rig) attachShadow() *shadow.Copy {
 	return shadow.Attach(r.t, r.store, func(view *core.Tx, it core.Item) string {
-		c := r.e.hand()
+		c := r.e.internalClient()
 		c.Tx = view
 		var w rdb.Writer
 		c.WriteValue(&w, it)

@@ -60,7 +60,7 @@ func (o *oomScore) apply(mode, values string) error {
 	score := o.base
 	if mode != "no" {
 		of := strings.Fields(values)[0]
-		if o.e.follower.following.Load() {
+		if o.e.repl.Replica.Following.Load() {
 			of = strings.Fields(values)[1]
 		}
 		score, _ = strconv.Atoi(of)

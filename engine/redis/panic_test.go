@@ -14,6 +14,8 @@ import (
 	"github.com/cachesrv/cachesrv/core/vfs/faults"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/snapshot"
 )
 
 func panicAt(op faults.Op, name string) *faults.Rule {
@@ -23,7 +25,7 @@ func panicAt(op faults.Op, name string) *faults.Rule {
 func TestPanicWhileTakingTheRoleFailsTheLoad(t *testing.T) {
 	r, disk := newRig(t, core.Options{}), faults.New(vfs.OS)
 	r.e.SetFiles(disk)
-	disk.Add(panicAt(faults.Open, replicasFile+"*")) // read after the data, to find former replicas
+	disk.Add(panicAt(faults.Open, replication.ReplicasFile+"*")) // read after the data, to find former replicas
 	if err := r.load(); !errors.Is(err, engine.ErrPanic) || !r.e.Loading() {
 		t.Errorf("the load ends with %v; commands are refused: %t", err, r.e.Loading())
 	}
@@ -43,7 +45,7 @@ func (w *panicOnce) Write(b []byte) (int, error) {
 func TestPanicInTheLastWriteFailsTheSnapshot(t *testing.T) {
 	r := newRig(t, core.Options{})
 	r.client().want("+OK\r\n", "set", "k", "v")
-	if err := r.e.writeSnapshot(context.Background(), &panicOnce{}, rdbAux{}, nil); !errors.Is(err, engine.ErrPanic) {
+	if err := r.e.snapshots.Write(context.Background(), &panicOnce{}, snapshot.Options{}, nil); !errors.Is(err, engine.ErrPanic) {
 		t.Errorf("the snapshot ends with %v", err)
 	}
 }
@@ -70,7 +72,7 @@ func TestPanicInAFullSyncIsRetried(t *testing.T) {
 func TestPanicWhileApplyingAWriteIsRepaired(t *testing.T) {
 	primary, replica := newReplNode(t), newReplNode(t)
 	var panicked atomic.Bool
-	replica.e.table.find([]byte("append")).Run = func(*command.Context) error {
+	replica.e.table.Find([]byte("append")).Run = func(*command.Context) error {
 		panicked.Store(true)
 		panic("test")
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 	"github.com/cachesrv/cachesrv/engine/redis/script"
 )
 
@@ -57,7 +58,7 @@ func (e *Engine) pauseClients(d time.Duration, all bool) {
 	if end := now.Add(d); end.After(p.end) {
 		p.end = end
 	}
-	e.alert.Or(alertPause)
+	e.alert.Or(command.AlertPause)
 	e.store.HoldExpiry(true)
 	left := p.end.Sub(now)
 	if p.timer == nil {
@@ -90,7 +91,7 @@ func (e *Engine) holdClients(h hold) {
 	e.pause.mu.Lock()
 	defer e.pause.mu.Unlock()
 	e.pause.holds[h]++
-	e.alert.Or(alertPause)
+	e.alert.Or(command.AlertPause)
 }
 
 // letGo is the end of a holdClients.
@@ -131,7 +132,7 @@ func (e *Engine) holdEarly(on bool) {
 
 // judgeExpiry has the store leave what is due where it is while data is loaded or imported, this is a replica, or clients are paused. pause.mu is held.
 func (e *Engine) judgeExpiry() {
-	e.store.HoldExpiry(e.pause.early || e.pause.still || e.follower.following.Load() || e.importing() || e.pause.end.After(time.Now()))
+	e.store.HoldExpiry(e.pause.early || e.pause.still || e.repl.Replica.Following.Load() || e.importing() || e.pause.end.After(time.Now()))
 }
 
 // goOn ends a pause; pause.mu is held.
@@ -143,7 +144,7 @@ func (e *Engine) goOn() {
 	}
 	e.judgeExpiry()
 	if p.most() == holdNothing && len(p.moving) == 0 {
-		e.alert.And(^alertPause)
+		e.alert.And(^command.AlertPause)
 	}
 	p.resume()
 }
@@ -162,13 +163,13 @@ func (p *pause) resume() {
 // mayChange tells whether a request has to wait during a pause of writes: writes, commands such as PUBLISH whose effect replicas see, and scripts that do not
 // declare that they only read. For EXEC the queued requests count.
 func (c *client) mayChange(cmd *command.Row, args [][]byte) bool {
-	if cmd == c.e.table.exec && c.multi != nil {
-		rest := c.multi.words
-		for _, q := range c.multi.requests {
-			if c.mayChange(q.cmd, rest[:q.words]) {
+	if cmd == c.e.table.Exec && c.multi != nil {
+		rest := c.multi.Words
+		for _, q := range c.multi.Requests {
+			if c.mayChange(q.Cmd, rest[:q.Words]) {
 				return true
 			}
-			rest = rest[q.words:]
+			rest = rest[q.Words:]
 		}
 		return false
 	}
@@ -197,7 +198,7 @@ func (p *pause) holdsBack(c *client, cmd *command.Row, args [][]byte) bool {
 // paused tells whether a pause holds back the command that a client waits in. Who is in the store may rely on it: a pause that begins waits for him.
 func (b *blocked) paused() bool {
 	p := &b.c.e.pause
-	if b.c.e.alert.Load()&alertPause == 0 {
+	if b.c.e.alert.Load()&command.AlertPause == 0 {
 		return false
 	}
 	p.mu.Lock()
@@ -260,8 +261,8 @@ func (c *client) refusedUnsaved(cmd *command.Row) bool {
 
 // writes tells whether a command changes data, or EXEC one of those that it runs.
 func (c *client) writes(cmd *command.Row) bool {
-	if cmd == c.e.table.exec && c.multi != nil {
-		return slices.ContainsFunc(c.multi.requests, func(q queued) bool { return q.cmd.Flags&command.Write != 0 })
+	if cmd == c.e.table.Exec && c.multi != nil {
+		return slices.ContainsFunc(c.multi.Requests, func(q command.Queued) bool { return q.Cmd.Flags&command.Write != 0 })
 	}
 	return cmd.Flags&command.Write != 0
 }
@@ -272,13 +273,13 @@ func (c *client) attend(cmd *command.Row, alert uint32) error {
 		return errMonitorData
 	}
 	switch {
-	case alert&alertUnlogged != 0 && c.refusedUnsaved(cmd):
+	case alert&command.AlertUnlogged != 0 && c.refusedUnsaved(cmd):
 		return c.e.unlogged()
-	case alert&alertUnsaved != 0 && c.refusedUnsaved(cmd):
+	case alert&command.AlertUnsaved != 0 && c.refusedUnsaved(cmd):
 		return errUnsaved
-	case alert&alertFewReplicas != 0 && c.writes(cmd) && c.e.replicas.tooFew(alert):
-		return errFewReplicas
-	case alert&alertLoading != 0 && cmd.Flags&command.Loading == 0:
+	case alert&command.AlertFewReplicas != 0 && c.writes(cmd) && c.e.repl.Primary.TooFew(alert):
+		return replication.ErrFewReplicas
+	case alert&command.AlertLoading != 0 && cmd.Flags&command.Loading == 0:
 		return errLoading
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // held waits until n clients are suspended by a pause.
@@ -202,7 +203,7 @@ func TestHoldsAddUp(t *testing.T) {
 	reader.expect("$-1\r\n", "get", "k")
 	r.e.letGo(holdWrites)
 	w.expect("+OK\r\n")
-	if r.e.alert.Load()&alertPause != 0 {
+	if r.e.alert.Load()&command.AlertPause != 0 {
 		t.Error("a pause is left")
 	}
 }

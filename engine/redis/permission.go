@@ -34,7 +34,7 @@ func (c *client) permitAs(u *acl.User, cmd *command.Row) error {
 	switch {
 	case c.scripted:
 		return command.Errorf("ERR ACL failure in script: %s", refusal(reason, u, cmd))
-	case c.multi != nil && c.multi.running:
+	case c.multi != nil && c.multi.Running:
 		return command.Errorf("NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. "+
 			"This command is no longer allowed for the following reason: %s", changedWhy[reason])
 	}
@@ -66,7 +66,7 @@ func (c *client) claim(u *acl.User, cmd *command.Row, args [][]byte, keys, chann
 // databaseClaims says which databases a request uses: the one that the client is in, if it looks at data, and those that it names. What is no number will be refused as such.
 func (c *client) databaseClaims(r *acl.Request, cmd *command.Row) {
 	db := c.DB
-	if c.multi != nil && !c.multi.running {
+	if c.multi != nil && !c.multi.Running {
 		db = c.multi.db
 	}
 	named := func(arg int) {
@@ -174,25 +174,25 @@ func (c *client) ReadsAnything() bool {
 }
 
 // aclCommands is the table as the rules see it. What a command that looks at its subcommands itself is followed by is an argument.
-func (t *table) forRules() *acl.Commands {
-	names := make([]string, len(t.cats))
-	for i, n := range t.cats {
+func forRules(t *command.Table) *acl.Commands {
+	names := make([]string, len(t.Cats))
+	for i, n := range t.Cats {
 		names[i] = n.Name
 	}
-	list := make([]*acl.Command, len(t.all))
-	for i, cmd := range t.all {
-		list[i] = t.aclCommand(cmd)
+	list := make([]*acl.Command, len(t.All))
+	for i, cmd := range t.All {
+		list[i] = aclCommand(t, cmd)
 		for _, sub := range cmd.Subs {
-			list[i].Subs = append(list[i].Subs, t.aclCommand(sub))
+			list[i].Subs = append(list[i].Subs, aclCommand(t, sub))
 		}
 	}
 	return acl.NewCommands(list, names)
 }
 
-func (t *table) aclCommand(cmd *command.Row) *acl.Command {
+func aclCommand(t *command.Table, cmd *command.Row) *acl.Command {
 	out := &acl.Command{Name: cmd.Full, ID: cmd.ID}
 	cats := cmd.Categories()
-	for i, n := range t.cats {
+	for i, n := range t.Cats {
 		if cats&n.Cat != 0 {
 			out.Cats |= 1 << i
 		}

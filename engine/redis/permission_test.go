@@ -82,7 +82,7 @@ func TestR29WithoutRightsNoTrace(t *testing.T) {
 	admin, tx := r.client(), r.store.NewTx()
 	rnd := rand.New(rand.NewPCG(29, 1))
 	allowed, denied := 0, 0
-	for _, row := range r.e.table.rows {
+	for _, row := range r.e.table.Rows {
 		if !row.HasKeys() || row.Flags&command.OwnLocks != 0 { // a script's commands are checked one by one
 			continue
 		}
@@ -165,7 +165,7 @@ func TestR29KeysCheckedAreKeysLocked(t *testing.T) {
 	r := newRig(t, core.Options{})
 	rnd := rand.New(rand.NewPCG(29, 2))
 	nobody := r.as("nobody", "+@all")
-	for _, row := range r.e.table.rows {
+	for _, row := range r.e.table.Rows {
 		if !row.HasKeys() {
 			continue
 		}
@@ -201,7 +201,7 @@ func TestR8NothingBeforeAuthentication(t *testing.T) {
 	tx := r.store.NewTx()
 	allowed := map[string]bool{"auth": true, "hello": true, "quit": true, "reset": true}
 	rnd := rand.New(rand.NewPCG(8, 8))
-	for _, row := range r.e.table.rows {
+	for _, row := range r.e.table.Rows {
 		if allowed[row.Full] != (row.Flags&command.NoAuth != 0) {
 			t.Errorf("%s: allowed before authentication: %v", row.Full, row.Flags&command.NoAuth != 0)
 		}
@@ -307,7 +307,7 @@ func TestChannels(t *testing.T) {
 		{"psubscribe", "psubscribe news.* a*", acl.Allowed, 0}, {"psubscribe", "psubscribe news.i*", acl.DeniedChannel, 1},
 		{"ssubscribe", "ssubscribe x", acl.DeniedChannel, 1}, {"unsubscribe", "unsubscribe x", acl.Allowed, 0},
 	} {
-		cmd := r.e.table.find([]byte(x.name))
+		cmd := r.e.table.Find([]byte(x.name))
 		args := words(strings.Fields(x.args))
 		claim := r.client().claim(u, cmd, args, nil, nil)
 		if reason, arg := u.Check(&claim); reason != x.want || arg != x.arg {
@@ -325,7 +325,7 @@ func TestAgentsHaveTheRightsOfWhomTheyActFor(t *testing.T) {
 	defer c.Tx.Leave()
 	a := c.borrow(c.client)
 	defer a.giveBack()
-	get := r.e.table.find([]byte("get"))
+	get := r.e.table.Find([]byte("get"))
 	if reply, ran := a.call(get, words([]string{"get", "b"})); ran || string(reply) != noKey {
 		t.Errorf("%q", reply)
 	}
@@ -343,7 +343,7 @@ func TestPermissionDoesNotAllocate(t *testing.T) {
 	r := newRig(t, core.Options{})
 	c := r.as("alice", "+get +set ~a* ~b*")
 	c.Args = words([]string{"get", "bcd"})
-	get := r.e.table.find([]byte("get"))
+	get := r.e.table.Find([]byte("get"))
 	if n := testing.AllocsPerRun(100, func() {
 		if c.permit(get) != nil {
 			t.Error("denied")

@@ -4,103 +4,18 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
-	"github.com/cachesrv/cachesrv/engine/redis/rdb"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 )
-
-func TestStreamFilterFindsWhatAReplicaLacks(t *testing.T) {
-	payload := func(kind rdb.Kind) string { return string(rdb.Payload(kind, []byte(strings.Repeat("$*\r\n", 20)))) }
-	before := request("SET", "XNACK", "*1\r\n$5\r\nXNACK\r\n") + "\n" + request("PING")
-	for _, c := range []struct {
-		words []string
-		want  features
-	}{
-		{[]string{"SET", "k", ""}, 0},
-		{[]string{"hpexpireat", "k", "1", "FIELDS", "1", "f"}, featureFieldExpiry},
-		{[]string{"HSETEX", "k", "KEEPTTL", "FIELDS", "1", "f", "v"}, featureHashEx},
-		{[]string{"XADD", "IDMP", "1-1", "IDMP", "IDMP"}, 0},
-		{[]string{"XADD", "k", "MAXLEN", "=", "5", "1-1", "ACKED", "v"}, 0},
-		{[]string{"XADD", "k", "NOMKSTREAM", "IDMP", "p", "m", "1-1", "f", "v"}, featureProducers},
-		{[]string{"xadd", "k", "MAXLEN", "~", "5", "LIMIT", "9", "idmpauto", "p", "1-1", "f", "v"}, featureProducers},
-		{[]string{"XTRIM", "k", "MINID", "=", "1-1", "DELREF"}, featureRedis8},
-		{[]string{"json.numincrby", "k", "$", "1"}, featureJSON},
-		{[]string{"XNACK", "k", "g", "FAIL", "IDS", "1", "1-1"}, featureNack},
-		{[]string{"RESTORE", "k", "0", payload(rdb.KindHash), "REPLACE"}, 0},
-		{[]string{"RESTORE", "k", "0", payload(rdb.KindHashTTL)}, featurePayload12},
-		{[]string{"restore-asking", "k", "0", payload(rdb.KindHashValkey)}, featureValkey9},
-		{[]string{"RESTORE", "k", "0", payload(rdb.KindStream4)}, featureProducers},
-	} {
-		stream := []byte(before + request(c.words...))
-		for size := 1; size <= len(stream); size++ {
-			s, got := streamFilter{}, features(0)
-			for rest := stream; len(rest) > 0; rest = rest[min(size, len(rest)):] {
-				got = s.scan(rest[:min(size, len(rest))])
-			}
-			if got != c.want {
-				t.Fatalf("%q in pieces of %d: %b, want %b", c.words, size, got, c.want)
-			}
-		}
-		if s := (streamFilter{allowed: c.want}); s.scan(stream) != 0 {
-			t.Errorf("%q is refused although it is allowed", c.words)
-		}
-	}
-}
 
 // A new write command must be known to the filter, or be recorded as commands that Redis 7.0 has.
 func TestStreamFilterKnowsEveryNewerWrite(t *testing.T) {
 	for _, family := range families() {
 		for _, cmd := range family.Commands {
-			if cmd.Flags&command.Write != 0 && cmd.Since >= "7.2" && commandFeature([]byte(strings.ToUpper(cmd.Name))) == 0 {
+			if cmd.Flags&command.Write != 0 && cmd.Since >= "7.2" && replication.CommandFeature([]byte(strings.ToUpper(cmd.Name))) == 0 {
 				t.Errorf("%s (since %s) is missing from commandFeature", cmd.Name, cmd.Since)
 			}
-		}
-	}
-}
-
-// FuzzStreamFilter checks that the result does not depend on where the stream is cut.
-func FuzzStreamFilter(f *testing.F) {
-	f.Add([]byte(request("XADD", "k", "IDMP", "p", "m")+request("RESTORE", "k", "0", "0123456789abc")), uint(7))
-	f.Fuzz(func(t *testing.T, stream []byte, cut uint) {
-		var whole, parts streamFilter
-		cut %= uint(len(stream) + 1)
-		parts.scan(stream[:cut])
-		if a, b := whole.scan(stream), parts.scan(stream[cut:]); a != b {
-			t.Errorf("%b in one piece, %b in two", a, b)
-		}
-	})
-}
-
-func TestReplicationLag(t *testing.T) {
-	const ms = time.Millisecond
-	var times streamTimes
-	times.note(100, 1000*ms)
-	times.note(200, 3000*ms)
-	for _, c := range []struct {
-		what             string
-		offset           uint64
-		acked, now, want time.Duration
-	}{
-		{"idle and caught up", 200, 3100 * ms, time.Hour, 0},
-		{"written since the last acknowledgement", 100, 2900 * ms, 3800 * ms, 0},
-		{"acknowledging, and behind", 50, 4000 * ms, 4500 * ms, 3000 * ms},
-		{"stalled", 100, 2900 * ms, 9000 * ms, 6000 * ms},
-	} {
-		if got := times.lag(c.offset, c.acked, c.now); got != c.want {
-			t.Errorf("%s: %v, want %v", c.what, got, c.want)
-		}
-	}
-
-	times.reset()
-	const steps = 100_000
-	for i := range uint64(steps) {
-		times.note(i+1, time.Duration(i)*lagResolution)
-	}
-	for behind := uint64(1); behind < steps; behind *= 3 {
-		want := time.Duration(behind) * lagResolution
-		if got := times.lag(steps-behind, 0, steps*lagResolution); got < want || got > want+want/5 || len(times.samples) > mostLagSamples {
-			t.Errorf("%v behind: %v, with %d samples", want, got, len(times.samples))
 		}
 	}
 }
@@ -117,8 +32,8 @@ func TestReplicationLagInInfo(t *testing.T) {
 		return ms, seconds
 	}
 	func() {
-		replica.e.follower.step.Lock() // stalls the applier
-		defer replica.e.follower.step.Unlock()
+		replica.e.repl.Replica.Step.Lock() // stalls the applier
+		defer replica.e.repl.Replica.Step.Unlock()
 		primary.c.want("+OK\r\n", "set", "k", "v")
 		eventually(t, "both report a lag", func() bool { ms, seconds := lags(); return ms >= 50 && seconds >= 0.05 })
 	}()

@@ -11,6 +11,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/vfs"
 	"github.com/cachesrv/cachesrv/core/vfs/faults"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 )
 
 // replNode is a rig that listens, and records its changes as a server with replicas does.
@@ -27,7 +28,7 @@ func newReplNode(t *testing.T) *replNode {
 	n.setting("repl-diskless-sync-delay", "0")
 	_, n.port, _ = strings.Cut(n.listen(), ":")
 	n.c = n.client()
-	n.e.expectReplicas()
+	n.e.repl.ExpectReplicas()
 	return n
 }
 
@@ -47,7 +48,7 @@ func (n *replNode) awaitSync(primary *replNode) {
 	n.t.Helper()
 	eventually(n.t, "the replica is in sync", func() bool {
 		return n.field("master_link_status") == "up" && n.field("master_replid") == primary.field("master_replid") &&
-			n.e.changelog.End() == primary.e.changelog.End()
+			n.e.repl.Changes.End() == primary.e.repl.Changes.End()
 	})
 }
 
@@ -57,7 +58,7 @@ func (n *replNode) manage(on bool) {
 	if on {
 		path = filepath.Join(n.set.Get("dir"), "lease")
 	}
-	n.e.group.bounded(path)
+	n.e.repl.Group.SetLeaseFile(path)
 }
 
 func (n *replNode) copies() []string {
@@ -127,18 +128,18 @@ func TestFullSyncOfALaggingReplicaSavesNothing(t *testing.T) {
 		replica.follow(primary) // without keys
 		replica.awaitSync(primary)
 		replica.c.want("+OK\r\n", "replicaof", "127.0.0.1", "0")
-		primary.e.replicas.drop("test")
-		primary.e.changelog.SetBacklog(0)
+		primary.e.repl.Primary.Drop("test")
+		primary.e.repl.Changes.SetBacklog(0)
 		for range 8 {
 			primary.c.want("+OK\r\n", "set", "big", strings.Repeat("x", 1<<20))
-			primary.e.replicas.drop("test")
+			primary.e.repl.Primary.Drop("test")
 		}
 		if promoted {
-			primary.e.changelog.Promote()
+			primary.e.repl.Changes.Promote()
 		}
 		replica.follow(primary)
 		replica.awaitSync(primary)
-		if full, copies := primary.e.replicas.figures.full.Load(), replica.copies(); full != 2 || len(copies) > 0 {
+		if full, copies := primary.e.repl.Primary.Stats.Full.Load(), replica.copies(); full != 2 || len(copies) > 0 {
 			t.Errorf("promoted %t: %d full syncs, copies %q", promoted, full, copies)
 		}
 	}
@@ -151,8 +152,8 @@ func TestFullSyncIsRefusedWhileTheCopyCannotBeSaved(t *testing.T) {
 		former.disk.Add(full)
 		former.manage(true)
 		former.follow(primary)
-		eventually(t, "the fault is reported", func() bool { return former.e.follower.fault() != "" })
-		if reason := former.field("slave_repl_fault_reason"); !strings.Contains(reason, "no space left") || !strings.Contains(reason, discardedCopies) ||
+		eventually(t, "the fault is reported", func() bool { return former.e.repl.Replica.Fault() != "" })
+		if reason := former.field("slave_repl_fault_reason"); !strings.Contains(reason, "no space left") || !strings.Contains(reason, replication.DiscardedCopies) ||
 			former.field("slave_repl_fault") != "1" || former.field("slave_priority") != "0" {
 			t.Errorf("INFO: %s", former.c.do("info", "replication"))
 		}
@@ -162,11 +163,11 @@ func TestFullSyncIsRefusedWhileTheCopyCannotBeSaved(t *testing.T) {
 			former.disk.Drop(full)
 			want = 1
 		} else {
-			former.c.want("+OK\r\n", "config", "set", discardedCopies, "0")
+			former.c.want("+OK\r\n", "config", "set", replication.DiscardedCopies, "0")
 		}
 		former.awaitSync(primary)
 		former.c.want(bulk("replicated"), "get", "k")
-		if copies := former.copies(); len(copies) != want || former.e.follower.fault() != "" || former.field("slave_priority") != "100" {
+		if copies := former.copies(); len(copies) != want || former.e.repl.Replica.Fault() != "" || former.field("slave_priority") != "100" {
 			t.Errorf("copies %q, INFO: %s", copies, former.c.do("info", "replication"))
 		}
 	}
@@ -174,14 +175,14 @@ func TestFullSyncIsRefusedWhileTheCopyCannotBeSaved(t *testing.T) {
 
 func TestOnlyTheNewestDiscardedCopiesAreKept(t *testing.T) {
 	n := newReplNode(t)
-	leftover := filepath.Join(n.set.Get("dir"), "temp-1-"+filepath.Base(n.e.data.OwnFile(discardedName))+"-0001-x.rdb")
+	leftover := filepath.Join(n.set.Get("dir"), "temp-1-"+filepath.Base(n.e.data.OwnFile(replication.DiscardedName))+"-0001-x.rdb")
 	if err := os.WriteFile(leftover, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	var saved []string
 	for i := range 4 {
 		n.c.want("+OK\r\n", "set", "k", strconv.Itoa(i))
-		name, err := n.e.saveDiscarded(2)
+		name, err := n.e.repl.SaveDiscarded(2)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -191,7 +192,7 @@ func TestOnlyTheNewestDiscardedCopiesAreKept(t *testing.T) {
 		t.Errorf("kept %q of %q", copies, saved)
 	}
 	n.manage(true)
-	n.e.follower.findDiscarded()
+	n.e.repl.Replica.FindDiscarded()
 	if got := n.field("repl_discarded_file"); got != saved[3] || valueIn(t, got, "k") != bulk("3") {
 		t.Errorf("after a restart INFO shows %q", got)
 	}

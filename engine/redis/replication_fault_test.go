@@ -32,17 +32,17 @@ func TestReplicaThatCannotApplyAWriteStops(t *testing.T) {
 			for _, words := range commands {
 				stream = changelog.AppendText(stream, words...)
 			}
-			primary.e.changelog.Raw(stream, 0, nil)
-			bad := primary.e.changelog.End()
+			primary.e.repl.Changes.Raw(stream, 0, nil)
+			bad := primary.e.repl.Changes.End()
 			primary.c.want("+OK\r\n", "set", "later", "v")
-			eventually(t, "the fault is reported", func() bool { return replica.e.follower.fault() != "" })
+			eventually(t, "the fault is reported", func() bool { return replica.e.repl.Replica.Fault() != "" })
 
 			reason := replica.field("slave_repl_fault_reason")
 			if !strings.Contains(reason, "cannot apply a write") || strings.Contains(reason, "secret") || replica.field("slave_priority") != "0" ||
-				replica.field("master_link_status") != "down" || replica.e.group.Place().Follows {
+				replica.field("master_link_status") != "down" || replica.e.repl.Group.Place().Follows {
 				t.Errorf("INFO: %s", replica.c.do("info", "replication"))
 			}
-			if at, acks := replica.e.changelog.End(), primary.e.acks(bad, false); at >= bad || acks.replicas != 0 {
+			if at, acks := replica.e.repl.Changes.End(), primary.e.acks(bad, false); at >= bad || acks.replicas != 0 {
 				t.Errorf("the replica is at %d, the write ends at %d, %d replicas have acknowledged it", at, bad, acks.replicas)
 			}
 			replica.c.want("$-1\r\n", "get", "later")
@@ -51,7 +51,7 @@ func TestReplicaThatCannotApplyAWriteStops(t *testing.T) {
 			replica.awaitSync(primary)
 			replica.c.want(bulk("v"), "get", "later")
 			replica.c.want("$-1\r\n", "get", "a")
-			if replica.e.follower.fault() != "" || len(replica.copies()) > 0 {
+			if replica.e.repl.Replica.Fault() != "" || len(replica.copies()) > 0 {
 				t.Errorf("after the full sync: copies %q, INFO: %s", replica.copies(), replica.c.do("info", "replication"))
 			}
 		})

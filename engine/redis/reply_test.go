@@ -81,7 +81,7 @@ func TestRepliesAreOneValue(t *testing.T) {
 		"client|tracking": true,                                                                                     // it would bring invalidations
 		"sync":            true, "psync": true, "save": true, "bgsave": true, "bgrewriteaof": true, "migrate": true} // they need a server around them
 	for range 60_000 {
-		row := r.e.table.rows[rnd.IntN(len(r.e.table.rows))]
+		row := r.e.table.Rows[rnd.IntN(len(r.e.table.Rows))]
 		if leftOut[row.Full] || strings.HasSuffix(row.Name, "subscribe") { // the latter answer once for each channel
 			continue
 		}

@@ -81,7 +81,7 @@ const mostTries = 3
 // NeedRoom implements command.Host. Inside of transactions and scripts
 // nothing can be evicted: they are refused only where nothing ever is, else the next write makes up for it.
 func (c *client) NeedRoom(n int64) error {
-	if c.script != nil || c.multi != nil && c.multi.running {
+	if c.script != nil || c.multi != nil && c.multi.Running {
 		if c.e.store.Evicts() {
 			return nil
 		}

@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // samples are the parsed lines of sample files.
@@ -115,10 +117,10 @@ func expandSample(words []string, i int) []string {
 
 // withFamilyChanges adds the families' change lines, each under the name of its last command.
 func withFamilyChanges(changes map[string]string) map[string]string {
-	table := newTable(families())
+	table := command.NewTable(families())
 	for _, script := range familySamples().changes {
 		requests := strings.Split(script, "; ")
-		cmd, err := table.recorded(words(strings.Fields(requests[len(requests)-1])))
+		cmd, err := table.Recorded(words(strings.Fields(requests[len(requests)-1])))
 		if err != nil {
 			panic(fmt.Errorf("%s: %w", script, err))
 		}

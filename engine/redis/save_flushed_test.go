@@ -91,7 +91,7 @@ func TestFlushEndsABackgroundSave(t *testing.T) {
 	}{{"3600 1", 0}, {"", -1}} {
 		r, c := slowSave(t, row.rules)
 		c.want("+Background saving started\r\n", "bgsave")
-		eventually(t, "the walk has begun", func() bool { return r.e.walk.walked.Load() > 0 })
+		eventually(t, "the walk has begun", func() bool { return r.e.snapshots.Stats.Walked.Load() > 0 })
 		c.want("+OK\r\n", "flushall")
 		c.do("set", "new", "v")
 		eventually(t, "the save ends", func() bool { return r.info("rdb_bgsave_in_progress") == "0" })
@@ -110,7 +110,7 @@ func TestFlushDuringSave(t *testing.T) {
 		r, c := slowSave(t, rules)
 		saved := make(chan error, 1)
 		go func() { saved <- r.e.data.Save(t.Context()) }()
-		eventually(t, "the walk has begun", func() bool { return r.e.walk.walked.Load() > 0 })
+		eventually(t, "the walk has begun", func() bool { return r.e.snapshots.Stats.Walked.Load() > 0 })
 		c.want("+OK\r\n", "flushall")
 		if err := receive(t, "the end of the save", saved); err != nil {
 			t.Error(err)

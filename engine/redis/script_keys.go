@@ -13,7 +13,7 @@ func (e *Engine) keyPositions(words []*string, more bool) (at []int, ok bool) {
 			args[i] = []byte(*w)
 		}
 	}
-	cmd := e.table.find(args[0])
+	cmd := e.table.Find(args[0])
 	if cmd == nil {
 		return nil, true // it will fail, and touch nothing
 	}

@@ -53,7 +53,7 @@ func (r *runner) Kept() int64 { return r.c.Tx.Grouped() + r.e.store.Foreign() }
 // committed reports that stopping the script would leave a change half done: its own, its transaction's, or one that is
 // being replayed.
 func (r *runner) committed() bool {
-	return r.written.Load() || r.c.multi != nil && r.c.multi.running || r.c.Tx.Replays()
+	return r.written.Load() || r.c.multi != nil && r.c.multi.Running || r.c.Tx.Replays()
 }
 
 // Extend implements script.Budget.

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/scriptstore"
 	"github.com/cachesrv/cachesrv/engine/redis/script"
 )
 
@@ -62,7 +63,7 @@ func TestLoadedScriptsAreCountedAndTheirCodeIsBounded(t *testing.T) {
 		t.Errorf("used_memory has grown by %d bytes", grown)
 	}
 	first := script.Digest([]byte(text(0)))
-	if size := r.e.scripts.cache.codeSize(); size > maxLoadedCode || r.e.scripts.cache.find([]byte(first)).code.Load() != nil {
+	if size := r.e.scripts.cache.CodeSize(); size > scriptstore.MaxLoadedCode || r.e.scripts.cache.Find([]byte(first)).Code.Load() != nil {
 		t.Errorf("the oldest code is kept, of %d bytes in all", size)
 	}
 	c.want(":0\r\n", "EVALSHA", first, "0")

@@ -12,6 +12,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/redis/acl"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 	"github.com/cachesrv/cachesrv/engine/redis/script"
 )
@@ -125,7 +126,7 @@ func (r *runner) Call(args [][]byte) (reply []byte, now time.Duration) {
 
 // find finds the row, nil for an unknown command.
 func (r *runner) find(args [][]byte) *command.Row {
-	cmd := r.e.table.find(args[0])
+	cmd := r.e.table.Find(args[0])
 	if cmd != nil && len(cmd.Subs) > 0 && len(args) > 1 {
 		sub := cmd.Sub(args[1])
 		if sub != nil {
@@ -154,21 +155,21 @@ func (r *runner) admit(cmd *command.Row) error {
 	if r.readOnly && cmd.Flags&(command.Write|command.MayReplicate) != 0 {
 		return errWriteInRO
 	}
-	if cmd.Flags&command.Stale == 0 && r.e.alert.Load()&alertReplica != 0 && r.e.follower.outdated() {
+	if cmd.Flags&command.Stale == 0 && r.e.alert.Load()&command.AlertReplica != 0 && r.e.repl.Replica.Stale() {
 		return errScriptStale
 	}
 	if cmd.Flags&command.Write != 0 && !r.written.Load() {
 		switch alert := r.e.alert.Load(); {
-		case alert&alertReplica != 0 && r.e.follower.readOnly.Bool():
-			return errReadOnly
-		case alert&alertUnlogged != 0:
+		case alert&command.AlertReplica != 0 && r.e.repl.Replica.ReadOnly.Bool():
+			return replication.ErrReadOnly
+		case alert&command.AlertUnlogged != 0:
 			return r.e.unlogged()
-		case alert&alertUnsaved != 0:
+		case alert&command.AlertUnsaved != 0:
 			return errUnsaved
-		case r.e.replicas.tooFew(alert):
-			return errFewReplicas
-		case r.e.group.idle(alert):
-			return r.e.group.notPrimary()
+		case r.e.repl.Primary.TooFew(alert):
+			return replication.ErrFewReplicas
+		case r.e.repl.Group.Unleased(alert):
+			return r.e.repl.Group.NotPrimary()
 		case cmd.Flags&command.DenyOOM != 0 && r.oom && !r.allowOOM:
 			return command.ErrOOM
 		}
@@ -201,7 +202,7 @@ func (r *runner) perform(cmd *command.Row) (now time.Duration, err error) {
 	if r.locked {
 		r.reach(a.Keys)
 	}
-	if r.e.cluster.on && len(a.Keys) > 0 {
+	if r.e.cluster.On && len(a.Keys) > 0 {
 		if err := r.served(cmd); err != nil {
 			return 0, err
 		}
@@ -212,7 +213,7 @@ func (r *runner) perform(cmd *command.Row) (now time.Duration, err error) {
 	began := a.e.clock()
 	a.run.start = began
 	err = a.act(cmd)
-	if a.e.alert.Load()&alertMonitor != 0 {
+	if a.e.alert.Load()&command.AlertMonitor != 0 {
 		a.show(cmd, "lua", false)
 	}
 	if err != nil {
@@ -264,7 +265,7 @@ func (r *runner) Log(level int, text string) {
 
 // Allowed asks for the rights of the script's user.
 func (r *runner) Allowed(args [][]byte) (allowed, known bool) {
-	cmd := r.e.table.find(args[0])
+	cmd := r.e.table.Find(args[0])
 	if cmd != nil && len(cmd.Subs) > 0 && len(args) > 1 {
 		if sub := cmd.Sub(args[1]); sub != nil {
 			cmd = sub
@@ -291,7 +292,7 @@ func (r *runner) record(db int, words [][]byte) {
 	if r.mute {
 		return
 	}
-	if m := r.c.multi; m != nil && m.running {
+	if m := r.c.multi; m != nil && m.Running {
 		r.c.Journal(words) // EXEC makes one transaction of everything
 		return
 	}
@@ -314,7 +315,7 @@ func (r *runner) record(db int, words [][]byte) {
 // finish ends the journal's transaction and serves those who waited for what the script has changed. Inside EXEC that comes at EXEC's end.
 func (r *runner) finish() {
 	r.seal()
-	if c := r.c; c.Tx.Ready() && (c.multi == nil || !c.multi.running) {
+	if c := r.c; c.Tx.Ready() && (c.multi == nil || !c.multi.Running) {
 		c.serve()
 	}
 }
@@ -336,7 +337,7 @@ func (r *runner) run(safe bool) error {
 	if !safe {
 		var missing error
 		err := r.c.alone(func() {
-			if missing = r.c.seekKeys(r.c.Keys); missing == nil {
+			if missing = r.c.Routing().CheckKeys(r.c.Keys); missing == nil {
 				r.invoke()
 				r.finish()
 			}
@@ -349,7 +350,7 @@ func (r *runner) run(safe bool) error {
 	if !r.lock() {
 		return errHeld
 	}
-	if err := r.c.seekKeys(r.c.Keys); err != nil {
+	if err := r.c.Routing().CheckKeys(r.c.Keys); err != nil {
 		r.unlock()
 		return err
 	}
@@ -361,7 +362,7 @@ func (r *runner) run(safe bool) error {
 // invoke appends the reply to the client's output.
 func (r *runner) invoke() {
 	c, w := r.c, r.c.W
-	if c.e.alert.Load()&alertMonitor != 0 {
+	if c.e.alert.Load()&command.AlertMonitor != 0 {
 		c.showBefore()
 	}
 	mark := len(w.Out)

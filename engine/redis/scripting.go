@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/config"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/scriptstore"
 	"github.com/cachesrv/cachesrv/engine/redis/script"
 )
 
@@ -19,8 +21,8 @@ const (
 // scripting belongs to the engine. mu guards running.
 type scripting struct {
 	e         *Engine
-	cache     *scriptCache
-	functions functionStore
+	cache     *scriptstore.Cache
+	functions scriptstore.Functions
 	threshold *config.Value // busy-reply-threshold
 	limit     *config.Value // script-memory-limit
 	spare     func() int64  // see spareMemory
@@ -35,8 +37,8 @@ type scripting struct {
 func newScripting(e *Engine) *scripting {
 	s := &scripting{e: e, threshold: e.settings.Value("busy-reply-threshold")}
 	s.limit, s.spare = e.settings.Value("script-memory-limit"), spareMemory
-	s.cache = newScriptCache(e.keyPositions, s.charge)
-	s.functions.charge = s.charge
+	s.cache = scriptstore.NewCache(e.keyPositions, s.charge)
+	s.functions.Charge = s.charge
 	return s
 }
 
@@ -198,18 +200,34 @@ func (s *scripting) current() (name string, words [][]byte, ran time.Duration) {
 
 // What an interpreter takes, and a function beside its text, about.
 const (
-	stateBytes    = 48 << 10
-	functionBytes = 1 << 10
+	stateBytes = 48 << 10
 )
 
 // figures are what INFO tells of scripts and functions.
 func (s *scripting) figures() (f scriptFigures) {
-	n, texts := s.cache.sums()
-	set := s.functions.load()
-	f.cached, f.functions, f.libraries = n, set.functions(), len(set.libs)
+	n, texts := s.cache.Sums()
+	set := s.functions.Load()
+	f.cached, f.functions, f.libraries = n, set.Functions(), len(set.Libs)
 	f.evalVM, f.functionVM = stateBytes*s.states[script.ForScripts].Load(), stateBytes*s.states[script.ForFunctions].Load()
-	f.evalTexts, f.functionTexts = int64(texts+n*cacheEntryBytes), set.size()
-	f.evalVM += int64(s.cache.codeSize())
-	f.evicted = s.cache.evicted.Load()
+	f.evalTexts, f.functionTexts = int64(texts+n*scriptstore.CacheEntryBytes), set.Size()
+	f.evalVM += int64(s.cache.CodeSize())
+	f.evicted = s.cache.Evicted.Load()
 	return f
+}
+
+// compile makes a library of a text. It runs the text, in an interpreter that has no host.
+func (s *scripting) compile(source string) (*script.Library, error) {
+	r := s.runner(script.ForFunctions, 0)
+	defer s.giveBack(r)
+	r.forget(s.functions.Load())
+	lib, err := r.state.Load(source, s.e.keyPositions, nil, script.Limits{Memory: scriptMemory})
+	if err != nil {
+		return nil, command.ReplyError(err.Error())
+	}
+	return lib, nil
+}
+
+// forget has the interpreter drop what it has of libraries that are gone, once that is more than a little: among thousands of libraries a look at all of them takes its time.
+func (r *runner) forget(set *scriptstore.LibrarySet) {
+	r.state.Forget(len(set.Libs)+len(set.Libs)/4, set.Has)
 }

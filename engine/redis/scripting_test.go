@@ -167,7 +167,7 @@ func TestScriptKillBeforeBusy(t *testing.T) {
 func (r *rig) untilBegun(n int64) {
 	r.t.Helper()
 	eventually(r.t, "the script runs", func() bool {
-		return len(r.running()) > 0 || r.e.totals(r.e.table.find([]byte("eval")).ID).calls >= n
+		return len(r.running()) > 0 || r.e.totals(r.e.table.Find([]byte("eval")).ID).calls >= n
 	})
 }
 
@@ -228,8 +228,8 @@ func TestScriptsMayChangeMuch(t *testing.T) {
 		t.Skip()
 	}
 	r := newRig(t, core.Options{})
-	r.e.changelog.follow()
-	defer r.e.changelog.unfollow()
+	r.e.repl.Changes.AddReader()
+	defer r.e.repl.Changes.RemoveReader()
 	c := r.client()
 	const n = 110_000 // with 3 KB each
 	c.want(":110000\r\n", "EVAL", "local v = string.rep('x', 3000) for i = 1, 110000 do redis.call('SET', KEYS[1], v) end return 110000", "1", "k")

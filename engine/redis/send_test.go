@@ -179,7 +179,7 @@ func TestAClientThatTakesNothing(t *testing.T) {
 	w := dial(t, r.listen())
 	w.expect("+OK\r\n", "replconf", "capa", "eof")
 	w.Write([]byte(request("sync")))
-	eventually(t, "something has waited, and was given up", func() bool { return r.e.walk.lastPeak.Load() > 0 && r.e.data.Working() == persistence.NoJob })
+	eventually(t, "something has waited, and was given up", func() bool { return r.e.snapshots.Stats.LastPeak.Load() > 0 && r.e.data.Working() == persistence.NoJob })
 	if _, err := io.ReadAll(w.r); errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Error("the client keeps its connection")
 	}
@@ -212,7 +212,7 @@ func TestASnapshotOfFunctions(t *testing.T) {
 		if err := to.e.loadSnapshot(bytes.NewReader(file), 0); err != nil {
 			t.Fatal(err)
 		}
-		if got := len(to.e.scripts.functions.load().libs); got != libraries || to.store.Len(0) != 0 {
+		if got := len(to.e.scripts.functions.Load().Libs); got != libraries || to.store.Len(0) != 0 {
 			t.Errorf("%q: %d libraries, %d keys", filter, got, to.store.Len(0))
 		}
 	}

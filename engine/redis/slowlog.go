@@ -61,7 +61,7 @@ func (s *slowlog) keep(c *client, took int64, args []string) {
 	if args == nil {
 		args = c.shownArgs()
 	}
-	e := slowEntry{at: time.Now(), took: took, args: args, addr: addr(c.conn.Remote()), name: text(&c.public.name)}
+	e := slowEntry{at: time.Now(), took: took, args: args, addr: command.Addr(c.conn.Remote()), name: text(&c.public.name)}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e.id = s.next

@@ -52,7 +52,7 @@ func TestSlowlogRun(t *testing.T) {
 	w.expect("+OK\r\n", "config", "set", "slowlog-log-slower-than", "-1")
 	var c client
 	c.e, c.conn = r.e, w.serverSide(r)
-	r.e.slow.add(&c, r.e.table.find([]byte("get")), 5, 16, false)
+	r.e.slow.add(&c, r.e.table.Find([]byte("get")), 5, 16, false)
 	if e := r.e.slow.entries; len(e) != 1 || strings.Join(e[0].args, " ") != "get ... (16 in one pipeline)" {
 		t.Errorf("%+v", e)
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/racing"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/snapshot"
 )
 
 // bigThings makes two of each type, each big enough to be written apart.
@@ -37,7 +38,7 @@ func bigThings(c *fake, n int) {
 			c.do(append([]string{"rpush", "list" + side}, list...)...)
 			c.do(append([]string{"xadd", "stream" + side, "*"}, stream...)...)
 		}
-		c.do("set", "string"+side, strings.Repeat("s", apartFrom+1))
+		c.do("set", "string"+side, strings.Repeat("s", snapshot.ApartFrom+1))
 	}
 }
 
@@ -103,7 +104,7 @@ func TestASnapshotOfBigThingsIsOfOneMoment(t *testing.T) {
 		if got := number("llen", "list1") + number("llen", "list2"); got != 2*n {
 			t.Errorf("the lists have %d elements, want %d", got, 2*n)
 		}
-		if got := number("strlen", "string1") + number("strlen", "string2"); got != 2*(apartFrom+1) {
+		if got := number("strlen", "string1") + number("strlen", "string2"); got != 2*(snapshot.ApartFrom+1) {
 			t.Errorf("the strings have %d bytes", got)
 		}
 		for _, command := range [][]string{{"zrange", "zset1", "0", "-1", "withscores"}, {"zrange", "zset2", "0", "-1", "withscores"}} {
@@ -132,7 +133,7 @@ func TestASnapshotOfBigThingsIsOfOneMoment(t *testing.T) {
 func TestNobodyElseWaitsForABigThing(t *testing.T) {
 	t.Run("snapshot", func(t *testing.T) {
 		nobodyElseWaits(t, func(r *rig, w io.Writer, began func()) error {
-			return r.e.writeSnapshot(context.Background(), w, rdbAux{}, began)
+			return r.e.snapshots.Write(context.Background(), w, snapshot.Options{}, began)
 		}, func(file []byte) *rig {
 			to := newRig(t, core.Options{})
 			if err := to.e.loadSnapshot(bytes.NewReader(file), 0); err != nil {
@@ -143,7 +144,7 @@ func TestNobodyElseWaitsForABigThing(t *testing.T) {
 	})
 	t.Run("commands", func(t *testing.T) {
 		nobodyElseWaits(t, func(r *rig, w io.Writer, began func()) error {
-			return r.e.writeCommands(context.Background(), w, began)
+			return r.e.snapshots.WriteCommands(context.Background(), w, began)
 		}, func(file []byte) *rig { return fromCommands(t, file) })
 	})
 }
@@ -169,7 +170,10 @@ func nobodyElseWaits(t *testing.T, write func(r *rig, w io.Writer, began func())
 	began := make(chan struct{})
 	go func() { done <- write(r, w, func() { close(began) }) }()
 	receive(t, "the moment of the snapshot", began)
-	eventually(t, "as much waits for the disk as may", func() bool { s := r.e.walk.spool.Load(); return s != nil && s.waiting.Load() > spoolCalm })
+	eventually(t, "as much waits for the disk as may", func() bool {
+		s := r.e.snapshots.Stats.Spool.Load()
+		return s != nil && s.Waiting.Load() > snapshot.SpoolCalm
+	})
 	var set, wrong atomic.Int32
 	for i := range 200 {
 		conn := dial(t, address)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/pack"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/snapshot"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
@@ -37,7 +38,7 @@ func TestSmallValuesLoadInWindows(t *testing.T) {
 			c.do("rpush", "long"+n, strings.Repeat(alike, 300), n)
 		}
 		var file bytes.Buffer
-		if err := from.e.writeSnapshot(context.Background(), &file, rdbAux{}, nil); err != nil {
+		if err := from.e.snapshots.Write(context.Background(), &file, snapshot.Options{}, nil); err != nil {
 			t.Fatal(err)
 		}
 		if err := to.e.loadSnapshot(bytes.NewReader(file.Bytes()), int64(file.Len())); err != nil {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/snapshot"
 )
 
 const benchKeys = 200_000
@@ -26,7 +27,7 @@ func benchRig(b *testing.B) *rig {
 func BenchmarkSnapshotWrite(b *testing.B) {
 	r := benchRig(b)
 	for b.Loop() {
-		if err := r.e.writeSnapshot(context.Background(), io.Discard, rdbAux{}, nil); err != nil {
+		if err := r.e.snapshots.Write(context.Background(), io.Discard, snapshot.Options{}, nil); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -52,7 +53,7 @@ func BenchmarkSnapshotLoad(b *testing.B) { benchLoad(b, benchRig(b)) }
 // benchLoad loads what from holds.
 func benchLoad(b *testing.B, from *rig) {
 	var file bytes.Buffer
-	if err := from.e.writeSnapshot(context.Background(), &file, rdbAux{}, nil); err != nil {
+	if err := from.e.snapshots.Write(context.Background(), &file, snapshot.Options{}, nil); err != nil {
 		b.Fatal(err)
 	}
 	for b.Loop() {

@@ -15,6 +15,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/racing"
 	"github.com/cachesrv/cachesrv/core/vfs/faults"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/snapshot"
 	"github.com/cachesrv/cachesrv/engine/redis/persistence"
 )
 
@@ -33,7 +34,7 @@ func fromCommands(t *testing.T, file []byte) *rig {
 func (r *rig) commands() []byte {
 	r.t.Helper()
 	var b bytes.Buffer
-	if err := r.e.writeCommands(context.Background(), &b, nil); err != nil {
+	if err := r.e.snapshots.WriteCommands(context.Background(), &b, nil); err != nil {
 		r.t.Fatal(err)
 	}
 	return b.Bytes()
@@ -48,13 +49,13 @@ func TestCommandsHoldEverything(t *testing.T) {
 		manyValues(t, from, 7)
 		c := from.client()
 		bigThings(c, 20_000)
-		c.do("hset", "timed", "a", "1", "b", strings.Repeat("b", spoolBuffer))
+		c.do("hset", "timed", "a", "1", "b", strings.Repeat("b", snapshot.SpoolBuffer))
 		c.do("hpexpireat", "timed", "33000000000000", "fields", "1", "a")
-		c.do("set", strings.Repeat("n", 2*spoolBuffer), strings.Repeat("v", 3*spoolBuffer), "pxat", "33000000000000")
+		c.do("set", strings.Repeat("n", 2*snapshot.SpoolBuffer), strings.Repeat("v", 3*snapshot.SpoolBuffer), "pxat", "33000000000000")
 		to := fromCommands(t, from.commands())
 		same(t, from, to)
 		to.client().want("*2\r\n:33000000000000\r\n:-1\r\n", "hpexpiretime", "timed", "fields", "2", "a", "b")
-		to.client().want(":33000000000000\r\n", "pexpiretime", strings.Repeat("n", 2*spoolBuffer))
+		to.client().want(":33000000000000\r\n", "pexpiretime", strings.Repeat("n", 2*snapshot.SpoolBuffer))
 		to.client().want(":7\r\n", "fcall", "f", "0")
 	}
 }
@@ -82,21 +83,21 @@ func TestCommandsThatCannotBeWritten(t *testing.T) {
 	manyValues(t, r, 3)
 	c := r.client()
 	for i := range 400 {
-		c.do("set", fmt.Sprint("long", i), strings.Repeat("v", spoolBuffer/2))
+		c.do("set", fmt.Sprint("long", i), strings.Repeat("v", snapshot.SpoolBuffer/2))
 	}
 	size := len(r.commands())
 	for _, left := range []int{0, size / 2, size - 1} {
 		w, walked := &failingWriter{left}, int64(0)
-		if err := r.e.writeCommands(context.Background(), w, nil); !errors.Is(err, errBroken) {
+		if err := r.e.snapshots.WriteCommands(context.Background(), w, nil); !errors.Is(err, errBroken) {
 			t.Errorf("after %d of %d bytes: %v", left, size, err)
 		}
-		if walked = r.e.walk.walked.Load(); left == 0 && walked >= r.e.walk.keys.Load() {
+		if walked = r.e.snapshots.Stats.Walked.Load(); left == 0 && walked >= r.e.snapshots.Stats.Keys.Load() {
 			t.Errorf("all %d keys were walked for nothing", walked)
 		}
 	}
 	r.commands() // the next one is none the worse
 	r.e.Close()
-	if err := r.e.writeCommands(context.Background(), &bytes.Buffer{}, nil); err != errClosing {
+	if err := r.e.snapshots.WriteCommands(context.Background(), &bytes.Buffer{}, nil); err != errClosing {
 		t.Errorf("after the end: %v", err)
 	}
 }
@@ -108,7 +109,7 @@ func TestF6DiskFullForARewriteAsCommands(t *testing.T) {
 	for k, failed := 0, true; failed; k++ {
 		d, broken, l, c := onFaults(t, settings...)
 		for range 5 {
-			l.client().do("rpush", "long", strings.Repeat("v", spoolBuffer))
+			l.client().do("rpush", "long", strings.Repeat("v", snapshot.SpoolBuffer))
 		}
 		c.pushUntilKept()
 		rewrite := func() (info string) {
@@ -130,7 +131,7 @@ func TestF6DiskFullForARewriteAsCommands(t *testing.T) {
 		size := 0
 		_, after, _ := strings.Cut(info, "aof_current_size:")
 		fmt.Sscan(after, &size)
-		if size < 5*spoolBuffer {
+		if size < 5*snapshot.SpoolBuffer {
 			t.Errorf("full at write %d: the files have %d bytes", k, size)
 		}
 		if broken.Drop(full); k%2 == 0 && !strings.Contains(rewrite(), "aof_last_bgrewrite_status:ok") {

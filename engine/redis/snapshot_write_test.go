@@ -15,13 +15,14 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/snapshot"
 )
 
 // snapshot writes one into memory.
 func (r *rig) snapshot() []byte {
 	r.t.Helper()
 	var b bytes.Buffer
-	if err := r.e.writeSnapshot(context.Background(), &b, rdbAux{}, nil); err != nil {
+	if err := r.e.snapshots.Write(context.Background(), &b, snapshot.Options{}, nil); err != nil {
 		r.t.Fatal(err)
 	}
 	return b.Bytes()
@@ -176,7 +177,9 @@ func TestASlowDiskHoldsWritersUpOnlyAtTheLimit(t *testing.T) {
 	var open func()
 	w.next, open = latch(t)
 	began, done := make(chan struct{}), make(chan error, 1)
-	go func() { done <- r.e.writeSnapshot(context.Background(), w, rdbAux{}, func() { close(began) }) }()
+	go func() {
+		done <- r.e.snapshots.Write(context.Background(), w, snapshot.Options{}, func() { close(began) })
+	}()
 	receive(t, "the moment of the snapshot", began)
 	for i := range 64 { // 12 MB: more than the walk is ahead, less than the spool takes
 		c.want("+OK\r\n", "set", "k"+strconv.Itoa(i), "new")
@@ -209,18 +212,18 @@ func TestASnapshotThatCannotBeWritten(t *testing.T) {
 	manyValues(t, r, 3)
 	size := len(r.snapshot())
 	for _, left := range []int{0, size / 2, size - 1} {
-		if err := r.e.writeSnapshot(context.Background(), &failingWriter{left}, rdbAux{}, nil); !errors.Is(err, errBroken) {
+		if err := r.e.snapshots.Write(context.Background(), &failingWriter{left}, snapshot.Options{}, nil); !errors.Is(err, errBroken) {
 			t.Errorf("after %d bytes: %v", left, err)
 		}
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	if err := r.e.writeSnapshot(ctx, io.Discard, rdbAux{}, nil); !errors.Is(err, context.Canceled) {
+	if err := r.e.snapshots.Write(ctx, io.Discard, snapshot.Options{}, nil); !errors.Is(err, context.Canceled) {
 		t.Errorf("a snapshot that was given up: %v", err)
 	}
 	r.snapshot() // the next one is none the worse
 	r.e.Close()
-	if err := r.e.writeSnapshot(context.Background(), io.Discard, rdbAux{}, nil); err != errClosing {
+	if err := r.e.snapshots.Write(context.Background(), io.Discard, snapshot.Options{}, nil); err != errClosing {
 		t.Errorf("after the end: %v", err)
 	}
 }
@@ -231,7 +234,7 @@ func TestASnapshotEndsWithTheEngine(t *testing.T) {
 	r.setting("rdb-key-save-delay", "1000000") // it would take minutes
 	began, done := make(chan struct{}), make(chan error, 1)
 	go func() {
-		done <- r.e.writeSnapshot(context.Background(), io.Discard, rdbAux{}, func() { close(began) })
+		done <- r.e.snapshots.Write(context.Background(), io.Discard, snapshot.Options{}, func() { close(began) })
 	}()
 	receive(t, "the moment of the snapshot", began)
 	ended(t, "the engine ends", r.e.Close)

@@ -17,7 +17,7 @@ import (
 // statistics are the commands' calls, rejected and failed calls, the errors by code, hits and misses, and what the slow log has.
 func (r *rig) statistics() string {
 	var rows []string
-	for _, cmd := range r.e.table.rows {
+	for _, cmd := range r.e.table.Rows {
 		t, timed := r.e.totals(cmd.ID), int64(0)
 		for _, n := range t.times {
 			timed += int64(n)
@@ -96,7 +96,7 @@ func TestStatisticsOfServedClients(t *testing.T) {
 	eventually(t, "it waits", func() bool { return r.e.blocked.Load() == 1 })
 	b.expect("$3\r\n1-1\r\n", "xadd", "s", "1-1", "f", "v")
 	a.expect("*1\r\n*2\r\n$1\r\ns\r\n*1\r\n*2\r\n$3\r\n1-1\r\n*2\r\n$1\r\nf\r\n$1\r\nv\r\n")
-	eventually(t, "all is counted", func() bool { return r.e.totals(r.e.table.find([]byte("xadd")).ID).calls == 1 })
+	eventually(t, "all is counted", func() bool { return r.e.totals(r.e.table.Find([]byte("xadd")).ID).calls == 1 })
 	got := r.statistics()
 	if want := "blpop 1/0/0 client|setname 1/0/0 rpush 1/0/0 xadd 1/0/0 xread 1/0/0 0:1, "; !strings.HasPrefix(got, want) {
 		t.Errorf("got  %s\nwant %s", got, want)

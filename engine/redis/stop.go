@@ -23,8 +23,6 @@ type stopping struct {
 	turn   int                // who prepares it
 	ended  *outcome           // of its preparation
 
-	deadline atomic.Int64 // until when replicas are waited for, in Unix milliseconds; 0 while they are not
-
 	discard atomic.Bool // nothing of the data is to be kept
 	hasty   atomic.Bool // nor is a disk to be waited for that does not answer (NOSAVE FORCE)
 	left    atomic.Bool // it was not
@@ -75,7 +73,7 @@ func (e *Engine) PrepareStop(signal string) error {
 // prepareStop holds back whoever wants to change something, so that nobody is told of a change that the snapshot does not have. It stays so unless
 // there is an error. If an end is being prepared already, its outcome is this one's too. Not to be called by who is in the store.
 func (e *Engine) prepareStop(w stopWish) (err error) {
-	if w.safe && e.cluster.on && e.cluster.routes.Load().leads {
+	if w.safe && e.cluster.On && e.cluster.Routes.Load().IsPrimary {
 		if !w.force {
 			e.log.Warn("This is a voting primary. Not shutting down, because SAFE was requested.")
 			return errUnsafe
@@ -108,16 +106,16 @@ func (e *Engine) prepareStop(w stopWish) (err error) {
 	if hasty {
 		s.hasty.Store(true)
 	}
-	e.group.stopping(true)
+	e.repl.Group.SetStopping(true)
 	if (!w.now || w.failover) && !hasty {
-		_ = engine.Catch("handover", e.log, func() error { e.group.retire(); return nil }) // the final save does not depend on it
+		_ = engine.Catch("handover", e.log, func() error { e.repl.Group.Retire(); return nil }) // the final save does not depend on it
 	}
 	e.holdChanges(true)
 	s.discard.Store(w.nosave)
 	if !w.now && !hasty {
-		e.awaitReplicas(ctx)
+		e.repl.AwaitReplicas(ctx)
 	}
-	e.changelog.Hush(changelog.Stopping, true) // replicas would have more than the snapshot, and need all data when this server is back
+	e.repl.Changes.Hush(changelog.Stopping, true) // replicas would have more than the snapshot, and need all data when this server is back
 	if err = ctx.Err(); err == nil {
 		err = engine.Catch("shutdown", e.log, func() error { return e.saveForEnd(ctx, w) })
 	}
@@ -129,15 +127,15 @@ func (e *Engine) prepareStop(w stopWish) (err error) {
 		}
 		s.mu.Unlock()
 		if last {
-			e.changelog.Hush(changelog.Stopping, false)
+			e.repl.Changes.Hush(changelog.Stopping, false)
 			e.holdChanges(false)
-			e.group.stopping(false)
+			e.repl.Group.SetStopping(false)
 		}
 		return err
 	}
 	saved := err == nil && (w.save || e.data.SavesByRule()) || e.settings.Get("memory-file") != ""
 	if !hasty && (e.data.Log() != nil || saved && !w.nosave) {
-		e.group.stopped()
+		e.repl.Group.NotifyStopped()
 	}
 	return nil
 }

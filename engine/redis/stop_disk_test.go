@@ -110,7 +110,7 @@ func TestAnEndWithoutTheDiskInAGroup(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l.e.group.Enter(m)
+	l.e.repl.Group.Enter(m)
 	receive(t, "the change", changes)
 	if err := l.e.prepareStop(stopWish{nosave: true, force: true}); err != nil {
 		t.Fatal(err)

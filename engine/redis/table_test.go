@@ -10,21 +10,21 @@ import (
 )
 
 func TestTableFind(t *testing.T) {
-	table := newTable(families())
-	for _, row := range table.all {
+	table := command.NewTable(families())
+	for _, row := range table.All {
 		for _, name := range []string{row.Name, strings.ToUpper(row.Name), strings.ToUpper(row.Name[:1]) + row.Name[1:]} {
-			if table.find([]byte(name)) != row {
+			if table.Find([]byte(name)) != row {
 				t.Errorf("%s not found", name)
 			}
 		}
 		for _, sub := range row.Subs {
-			if table.findFull([]byte(sub.Full)) != sub || row.Sub([]byte(strings.ToUpper(sub.Name))) != sub {
+			if table.FindFull([]byte(sub.Full)) != sub || row.Sub([]byte(strings.ToUpper(sub.Name))) != sub {
 				t.Errorf("%s not found", sub.Full)
 			}
 		}
 	}
 	for _, name := range []string{"", "ge", "gett", "g@t", "GE\x14", "config|", "config|nosuch", "nosuch|get", strings.Repeat("x", 100000)} {
-		if table.findFull([]byte(name)) != nil {
+		if table.FindFull([]byte(name)) != nil {
 			t.Errorf("%.20q found", name)
 		}
 	}
@@ -48,16 +48,18 @@ func TestTableRefuses(t *testing.T) {
 	} {
 		row := good()
 		spoil(&row)
-		if !panics(func() { newTable([]command.Family{{Commands: []*command.Row{&row}}}) }) {
+		if !panics(func() { command.NewTable([]command.Family{{Commands: []*command.Row{&row}}}) }) {
 			t.Errorf("%s: taken", name)
 		}
 	}
 	a, b := good(), good()
-	if !panics(func() { newTable([]command.Family{{Commands: []*command.Row{&a}}, {Commands: []*command.Row{&b}}}) }) {
+	if !panics(func() {
+		command.NewTable([]command.Family{{Commands: []*command.Row{&a}}, {Commands: []*command.Row{&b}}})
+	}) {
 		t.Error("two rows of one name: taken")
 	}
 	c := good()
-	if panics(func() { newTable([]command.Family{{Commands: []*command.Row{&c}}}) }) {
+	if panics(func() { command.NewTable([]command.Family{{Commands: []*command.Row{&c}}}) }) {
 		t.Error("a good row: refused")
 	}
 }

@@ -5,6 +5,7 @@ package redis
 import (
 	"time"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/latency"
 )
@@ -21,8 +22,8 @@ const (
 type run struct {
 	cmd   *command.Row
 	n     int
-	start time.Duration // on Engine.clock
-	use   *slotUse      // the slot whose time it is, nil: it is not counted by slot
+	start time.Duration          // on Engine.clock
+	use   *clusternode.SlotUsage // the slot whose time it is, nil: it is not counted by slot
 
 	leased bool // the server had its lease at start, and replies do not wait for replicas
 }
@@ -32,7 +33,7 @@ func (c *client) timed(cmd *command.Row, request, reply int) {
 	c.run.cmd = cmd
 	c.run.n++
 	slow := c.e.slow.after.Int()
-	if c.run.n == runMax || c.run.use != nil || cmd.Flags&(command.Fast|command.Brief) == 0 || request|reply > runReply || slow >= 0 && slow < runExact || c.e.alert.Load()&(alertMonitor|alertSizes) != 0 {
+	if c.run.n == runMax || c.run.use != nil || cmd.Flags&(command.Fast|command.Brief) == 0 || request|reply > runReply || slow >= 0 && slow < runExact || c.e.alert.Load()&(command.AlertMonitor|command.AlertSizes) != 0 {
 		c.endRun(c.run.n == 1)
 		c.e.sizes.note(c, cmd, request, reply)
 	}
@@ -53,7 +54,7 @@ func (c *client) endRun(intact bool) {
 	took := now - c.run.start
 	cmd, n := c.run.cmd, c.run.n
 	if c.run.use != nil {
-		c.run.use.nanos.Add(int64(took))
+		c.run.use.Nanos.Add(int64(took))
 	}
 	if took > time.Millisecond {
 		c.Tx.Tick() // what follows in the pipeline must not live in the past
@@ -72,7 +73,7 @@ func (c *client) account(cmd *command.Row, event string, took time.Duration, n i
 	if c.e.tracking.Bool() {
 		r.histogram().add(took/time.Duration(n), n)
 	}
-	if took >= time.Millisecond && cmd != c.e.table.exec {
+	if took >= time.Millisecond && cmd != c.e.table.Exec {
 		c.e.latency.Note(event, took)
 	}
 	if slow := c.e.slow.after.Int(); slow >= 0 && took >= time.Duration(min(slow, 1<<40))*time.Microsecond && cmd.Flags&command.Quiet == 0 {

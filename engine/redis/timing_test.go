@@ -17,7 +17,7 @@ func TestTimingCountsAll(t *testing.T) {
 		request("keys", "*") + request("get", "a") + strings.Repeat(request("ping"), 16) + request("set", "a", "b")
 	c.feed(in)
 	for name, want := range map[string]int64{"get": 39, "set": 2, "keys": 1, "ping": 16} {
-		got := r.e.totals(r.e.table.find([]byte(name)).ID)
+		got := r.e.totals(r.e.table.Find([]byte(name)).ID)
 		times := uint64(0)
 		for _, n := range got.times {
 			times += n
@@ -34,7 +34,7 @@ func TestTimingCountsAll(t *testing.T) {
 // TestTimingGoesOn: a request that follows another one is timed from that one's end.
 func TestTimingGoesOn(t *testing.T) {
 	c := newRig(t, core.Options{}).client()
-	get := c.e.table.find([]byte("get")).ID
+	get := c.e.table.Find([]byte("get")).ID
 	c.feed(request("get", "a"))
 	alone := c.e.totals(get).nanos
 	c.worker.Ended -= time.Hour

@@ -316,7 +316,7 @@ func TestAgentTracks(t *testing.T) {
 	f.Tx.Enter()
 	f.Tx.Lock1(k)
 	a := f.borrow(f.client)
-	reply, ran := a.call(r.e.table.find([]byte("get")), [][]byte{[]byte("get"), []byte("k")})
+	reply, ran := a.call(r.e.table.Find([]byte("get")), [][]byte{[]byte("get"), []byte("k")})
 	if string(reply) != "_\r\n" || !ran {
 		t.Errorf("the agent gives %q", reply)
 	}

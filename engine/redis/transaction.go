@@ -12,24 +12,16 @@ import (
 
 // transaction is what MULTI began. It belongs to its client. The words of the requests are copies in chunks; a chunk never moves.
 type transaction struct {
-	requests []queued
-	words    [][]byte // of all requests, one behind the other
-	chunk    []byte   // the newest chunk: its length is used, its capacity not
-	broken   bool     // a request was refused: EXEC will be as well
-	busy     bool     // that was because of an overdue script
-	running  bool     // EXEC is at it
-	recorded bool     // the journal has got MULTI
-	db       int      // the one in which the next request will be run
-	held     int      // bytes the client is charged with
-	retained int      // of them, those declared with retainHeap
-	roams    bool     // it needs the store to itself: some request looks beyond its keys, or there are manyRequests
+	command.Transaction
+	chunk    []byte // the newest chunk: its length is used, its capacity not
+	broken   bool   // a request was refused: EXEC will be as well
+	busy     bool   // that was because of an overdue script
+	recorded bool   // the journal has got MULTI
+	db       int    // the one in which the next request will be run
+	held     int    // bytes the client is charged with
+	retained int    // of them, those declared with retainHeap
+	roams    bool   // it needs the store to itself: some request looks beyond its keys, or there are manyRequests
 	keys     []core.Key
-	after    []func() // to be done when it has left its locks
-}
-
-type queued struct {
-	cmd   *command.Row
-	words int
 }
 
 // Chunks grow with what has come; small transactions keep theirs for the next.
@@ -46,8 +38,8 @@ const manyRequests = 1 << 15
 // queue copies a request for EXEC. If an overdue script holds its keys it is refused, as outside of a transaction.
 func (c *client) queue(cmd *command.Row) error {
 	t := c.multi
-	if c.seek.open() && c.Tx.TryLock(c.Keys) {
-		err := c.seekKeys(c.Keys)
+	if c.route.Open.Active() && c.Tx.TryLock(c.Keys) {
+		err := c.Routing().CheckKeys(c.Keys)
 		c.Tx.Unlock()
 		if err != nil {
 			return err
@@ -57,7 +49,7 @@ func (c *client) queue(cmd *command.Row) error {
 		t.busy = true
 		return c.e.scripts.busyError()
 	}
-	t.words, t.requests = growQueue(t.words, len(c.Args)), growQueue(t.requests, 1)
+	t.Words, t.Requests = growQueue(t.Words, len(c.Args)), growQueue(t.Requests, 1)
 	for _, a := range c.Args {
 		if cap(t.chunk)-len(t.chunk) < len(a) {
 			t.chunk = make([]byte, 0, max(min(2*cap(t.chunk), mostChunk), firstChunk, len(a)))
@@ -65,11 +57,11 @@ func (c *client) queue(cmd *command.Row) error {
 		}
 		at := len(t.chunk)
 		t.chunk = append(t.chunk, a...)
-		t.words = append(t.words, t.chunk[at:len(t.chunk):len(t.chunk)])
+		t.Words = append(t.Words, t.chunk[at:len(t.chunk):len(t.chunk)])
 	}
-	t.requests = append(t.requests, queued{cmd, len(c.Args)})
+	t.Requests = append(t.Requests, command.Queued{cmd, len(c.Args)})
 	t.hold(c, len(c.Args)*wordBytes+queuedBytes)
-	if needsWholeStore(cmd, c.Args) || len(t.requests) > manyRequests && !c.e.cluster.on { // a slot migration needs the keys
+	if needsWholeStore(cmd, c.Args) || len(t.Requests) > manyRequests && !c.e.cluster.On { // a slot migration needs the keys
 		t.roams = true
 	}
 	if cmd.Name == "select" {
@@ -130,11 +122,11 @@ func needsWholeStore(cmd *command.Row, args [][]byte) bool {
 
 // refused remembers that a request will be missing, and gives EXEC's own refusal its form.
 func (c *client) refused(cmd *command.Row, err error) error {
-	if _, is := err.(redirection); is && cmd == c.e.table.exec { //nolint:errorlint // it is never wrapped
+	if _, is := err.(command.Redirection); is && cmd == c.e.table.Exec { //nolint:errorlint // it is never wrapped
 		c.discard()
 		return err
 	}
-	if cmd == c.e.table.exec {
+	if cmd == c.e.table.Exec {
 		c.discard()
 		return command.Errorf("EXECABORT Transaction discarded because of: %s", strings.TrimPrefix(err.Error(), "ERR "))
 	}
@@ -155,15 +147,15 @@ func (c *client) discard() {
 			retainHeap(-int64(t.retained))
 		}
 		if t.held >= releaseFrom {
-			t.requests, t.words, t.keys = nil, nil, nil // the caller may still refer to t
+			t.Requests, t.Words, t.keys = nil, nil, nil // the caller may still refer to t
 			c.e.releaseHeap()
 			return
 		}
 		t.held, t.retained = 0, 0
-		if cap(t.requests) <= keepQueue && cap(t.words) <= 4*keepQueue && cap(t.chunk) <= keepChunk {
-			clear(t.words)
+		if cap(t.Requests) <= keepQueue && cap(t.Words) <= 4*keepQueue && cap(t.chunk) <= keepChunk {
+			clear(t.Words)
 			clear(t.keys)
-			*t = transaction{requests: t.requests[:0], words: t.words[:0], chunk: t.chunk[:0], keys: t.keys[:0]}
+			*t = transaction{Transaction: command.Transaction{Requests: t.Requests[:0], Words: t.Words[:0]}, chunk: t.chunk[:0], keys: t.keys[:0]}
 			c.e.transactions.Put(t)
 		}
 	}
@@ -205,11 +197,11 @@ func (t *transaction) makeRoom(c *client) error {
 		return nil
 	}
 	outer, need, denied := c.Args, 0, false
-	rest := t.words
-	for _, q := range t.requests {
-		if c.Args, rest = rest[:q.words], rest[q.words:]; q.cmd.Flags&command.Write != 0 {
-			need += c.estimate(q.cmd)
-			denied = denied || q.cmd.Flags&command.DenyOOM != 0
+	rest := t.Words
+	for _, q := range t.Requests {
+		if c.Args, rest = rest[:q.Words], rest[q.Words:]; q.Cmd.Flags&command.Write != 0 {
+			need += c.estimate(q.Cmd)
+			denied = denied || q.Cmd.Flags&command.DenyOOM != 0
 		}
 	}
 	c.Args = outer
@@ -228,10 +220,10 @@ func (t *transaction) run(c *client) error {
 	if err := t.lock(c); err != nil {
 		return err
 	}
-	if c.seek.open() {
-		if err := c.seekKeys(t.keys); err != nil {
+	if c.route.Open.Active() {
+		if err := c.Routing().CheckKeys(t.keys); err != nil {
 			c.Tx.Unlock()
-			return c.refused(c.e.table.exec, err)
+			return c.refused(c.e.table.Exec, err)
 		}
 	}
 	t.runLocked(c)
@@ -241,7 +233,7 @@ func (t *transaction) run(c *client) error {
 
 // lock locks all keys of the requests and the watched ones; errHeld: nothing is locked.
 func (t *transaction) lock(c *client) error {
-	t.keys = slices.Grow(t.keys[:0], len(t.requests)) // most requests have one key
+	t.keys = slices.Grow(t.keys[:0], len(t.Requests)) // most requests have one key
 	t.addKeys(c, command.Write)
 	changed := len(t.keys)
 	t.addKeys(c, 0)
@@ -256,14 +248,14 @@ func (t *transaction) lock(c *client) error {
 
 // addKeys adds the keys of the requests that write, or of those that do not, to keys.
 func (t *transaction) addKeys(c *client, writes command.Flags) {
-	rest := t.words
-	for _, q := range t.requests {
-		if q.cmd.Flags&command.Write == writes {
-			for walk := q.cmd.WalkKeys(rest[:q.words]); walk.Next(); {
+	rest := t.Words
+	for _, q := range t.Requests {
+		if q.Cmd.Flags&command.Write == writes {
+			for walk := q.Cmd.WalkKeys(rest[:q.Words]); walk.Next(); {
 				t.keys = append(t.keys, c.e.store.Key(rest[walk.Arg]))
 			}
 		}
-		rest = rest[q.words:]
+		rest = rest[q.Words:]
 	}
 }
 
@@ -273,31 +265,31 @@ func (t *transaction) runLocked(c *client) {
 		c.NullArray()
 		return
 	}
-	c.W.Out = slices.Grow(c.W.Out, 8*len(t.requests)) // a short reply each
-	c.Array(len(t.requests))
+	c.W.Out = slices.Grow(c.W.Out, 8*len(t.Requests)) // a short reply each
+	c.Array(len(t.Requests))
 	outer, exec, began := c.Args, c.Cmd, c.run.start
 	c.run.start = c.e.clock() // waiting for the locks is EXEC's
-	c.DenyBlocking, t.running = true, true
+	c.DenyBlocking, t.Running = true, true
 	c.Tx.BeginGroup()
-	rest := t.words
-	for _, q := range t.requests {
-		if c.run.n > 0 && c.run.cmd != q.cmd {
+	rest := t.Words
+	for _, q := range t.Requests {
+		if c.run.n > 0 && c.run.cmd != q.Cmd {
 			c.endRun(c.run.n == 1)
 		}
-		c.Args, c.Cmd = slices.Clip(rest[:q.words]), q.cmd
-		rest = rest[q.words:]
+		c.Args, c.Cmd = slices.Clip(rest[:q.Words]), q.Cmd
+		rest = rest[q.Words:]
 		mark := len(c.W.Out)
-		err := c.permit(q.cmd)
+		err := c.permit(q.Cmd)
 		if err == nil {
-			c.findKeys(q.cmd)
-			if err = c.perform(q.cmd); err != nil {
+			c.findKeys(q.Cmd)
+			if err = c.perform(q.Cmd); err != nil {
 				c.W.Out = c.W.Out[:mark]
-				c.st.row(q.cmd.ID).failed.Add(1)
+				c.st.row(q.Cmd.ID).failed.Add(1)
 			}
-			if c.e.alert.Load()&alertMonitor != 0 {
-				c.show(q.cmd, "", err != nil)
+			if c.e.alert.Load()&command.AlertMonitor != 0 {
+				c.show(q.Cmd, "", err != nil)
 			}
-			c.timed(q.cmd, 0, len(c.W.Out)-mark)
+			c.timed(q.Cmd, 0, len(c.W.Out)-mark)
 		}
 		if err != nil {
 			c.fail(err)
@@ -310,7 +302,7 @@ func (t *transaction) runLocked(c *client) {
 		c.Tx.Record(c.DB, wordEXEC)
 	}
 	c.Tx.EndGroup()
-	c.DenyBlocking, t.running = false, false
+	c.DenyBlocking, t.Running = false, false
 	if c.Tx.Ready() {
 		c.serve()
 	}

@@ -6,12 +6,13 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
 func TestTypesAreWhole(t *testing.T) {
 	names, stored := map[string]bool{}, map[rdb.Type]bool{}
-	types := newTable(families()).types
+	types := command.NewTable(families()).Types
 	for i := range core.Types {
 		row := types.Of(core.Type(i))
 		if row.Name == "" || names[row.Name] || row.Stored == rdb.None || stored[row.Stored] {

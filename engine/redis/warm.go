@@ -3,14 +3,14 @@
 package redis
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
 	"slices"
-	"strings"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/scriptstore"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/snapshot"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
@@ -33,32 +33,7 @@ func (e *Engine) Memo() (memo []byte, keep bool) {
 	if e.data.Progress.On() || e.stopping.discard.Load() {
 		return nil, false
 	}
-	return slices.Concat(e.dumpMark(), e.dumpLibraries(), e.auxMemo(), []byte(e.originNow().note())), true
-}
-
-// noteMark begins the origin's note in a memo.
-const noteMark = "\r\n#AT:"
-
-// note writes the origin down; "" if it is not known.
-func (o origin) note() string {
-	if !o.known() {
-		return ""
-	}
-	return fmt.Sprintf("%s%s %d %d %t %s", noteMark, o.id, o.offset, o.db, o.foreign, stretches(o.was))
-}
-
-// cutNote takes the note off the end of a memo.
-func cutNote(memo []byte) (rest []byte, o origin) {
-	at := bytes.LastIndex(memo, []byte(noteMark))
-	if at < 0 {
-		return memo, o
-	}
-	text := string(memo[at+len(noteMark):])
-	if n, err := fmt.Sscanf(text, "%40s %d %d %t", &o.id, &o.offset, &o.db, &o.foreign); n < 4 || err != nil || !o.known() {
-		return memo, origin{}
-	}
-	o.was = parseStretches(strings.Join(strings.Fields(text)[4:], " "))
-	return memo[:at], o
+	return slices.Concat(e.dumpMark(), e.dumpLibraries(), e.snapshots.AuxMemo(), []byte(e.repl.CurrentOrigin().Note())), true
 }
 
 // dumpMark tells snapshots apart.
@@ -75,7 +50,7 @@ func (e *Engine) dumpMark() []byte {
 
 func (e *Engine) dumpLibraries() []byte {
 	var w rdb.Writer
-	for _, lib := range e.scripts.functions.load().libs {
+	for _, lib := range e.scripts.functions.Load().Libs {
 		w.Library(lib.Source)
 	}
 	w.LibrariesFoot()
@@ -91,7 +66,7 @@ func (e *Engine) resume() bool {
 	}
 	err := e.recall(warm.Memo)
 	if err == nil {
-		e.resumeHistory()
+		e.repl.ResumeHistory()
 		return true
 	}
 	e.log.Warn(fmt.Sprintf("The data in the memory file is not used: %v. The snapshot is loaded instead.", err))
@@ -109,9 +84,9 @@ func (e *Engine) recall(memo []byte) error {
 	if now := e.dumpMark(); string(memo[:memoHead]) != string(now) && int64(binary.LittleEndian.Uint64(now)) != noDump {
 		return errExchange
 	}
-	memo, o := cutNote(memo[memoHead:])
-	records := e.auxLoader()
-	memo, err := records.cutMemo(memo)
+	memo, o := snapshot.CutNote(memo[memoHead:])
+	records := e.snapshots.AuxLoader()
+	memo, err := records.CutMemo(memo)
 	if err != nil {
 		return err
 	}
@@ -119,17 +94,17 @@ func (e *Engine) recall(memo []byte) error {
 	if err != nil || !ok {
 		return errMemo
 	}
-	set := noLibraries
+	set := scriptstore.NoLibraries
 	for _, source := range sources {
 		lib, err := e.scripts.compile(source)
 		if err != nil {
 			return err
 		}
-		if set, err = set.with(lib, false); err != nil {
+		if set, err = set.With(lib, false); err != nil {
 			return err
 		}
 	}
-	e.origin = o
-	records.enterAndInstall()
-	return e.scripts.functions.change(func(*librarySet) (*librarySet, error) { return set, nil })
+	e.repl.Origin = o
+	records.EnterAndInstall()
+	return e.scripts.functions.Change(func(*scriptstore.LibrarySet) (*scriptstore.LibrarySet, error) { return set, nil })
 }

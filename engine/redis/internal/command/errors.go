@@ -86,3 +86,32 @@ func StoreError(err error) error {
 func ErrSubcommand(c *Context) error {
 	return Errorf("ERR unknown subcommand or wrong number of arguments for '%s'. Try %s HELP.", CString(c.Args[1], 128), strings.ToUpper(string(c.Args[0])))
 }
+
+// Redirection is the error by which a client learns which node to ask, or that it has to wait. The request was not run.
+type Redirection string
+
+func (r Redirection) Error() string { return string(r) }
+
+const (
+	ErrCrossSlot   Redirection = "CROSSSLOT Keys in request don't hash to the same slot"
+	ErrTryAgain    Redirection = "TRYAGAIN Multiple keys request during rehashing of slot"
+	ErrClusterDown Redirection = "CLUSTERDOWN The cluster is down"
+	ErrReadsOnly   Redirection = "CLUSTERDOWN The cluster is down and only accepts read commands"
+	ErrUnserved    Redirection = "CLUSTERDOWN Hash slot not served"
+)
+
+// ErrUnknown names the command and the start of its arguments.
+func ErrUnknown(args [][]byte) error {
+	var list []byte
+	for _, a := range args[1:] {
+		if len(list) >= 128 {
+			break
+		}
+		list = fmt.Appendf(list, "'%s' ", CString(a, 128-len(list)))
+	}
+	return Errorf("ERR unknown command '%s', with args beginning with: %s", CString(args[0], 128), list)
+}
+
+func ErrUnknownSub(cmd *Row, word []byte) error {
+	return Errorf("ERR unknown subcommand '%s'. Try %s HELP.", CString(word, 128), strings.ToUpper(cmd.Name))
+}

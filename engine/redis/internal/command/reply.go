@@ -119,3 +119,20 @@ func (c *Context) KeepScratch(b []byte) {
 	}
 	c.W.Scratch = b[:0]
 }
+
+// BulkStrings replies an array of strings.
+func (c *Context) BulkStrings(list []string) {
+	c.Array(len(list))
+	for _, s := range list {
+		c.BulkString(s)
+	}
+}
+
+// SubcommandHelp replies to a HELP subcommand with the summaries of its sibling rows.
+func (c *Context) SubcommandHelp() {
+	var lines []string
+	for _, sub := range c.Cmd.Parent.Subs {
+		lines = append(lines, strings.ToUpper(sub.Name), "    "+sub.Sum)
+	}
+	c.Help(lines...)
+}

@@ -76,3 +76,16 @@ func EqualFold(b []byte, word string) bool {
 	}
 	return true
 }
+
+// FlushMode reads the words that say when the memory is to be free.
+func (c *Context) FlushMode(words [][]byte) (sync bool, err error) {
+	switch {
+	case len(words) == 0:
+		return !c.Server.Settings.Bool("lazyfree-lazy-user-flush"), nil
+	case len(words) == 1 && EqualFold(words[0], "sync"):
+		return true, nil
+	case len(words) == 1 && EqualFold(words[0], "async"):
+		return false, nil
+	}
+	return false, ErrSyntax
+}

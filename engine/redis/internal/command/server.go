@@ -19,6 +19,7 @@ type Server struct {
 	Store    *core.Store
 	Settings *config.Settings
 	Log      hclog.Logger
+	Table    *Table
 	Types    *Types
 	Cluster  bool // cluster-enabled
 
@@ -40,8 +41,8 @@ type Server struct {
 }
 
 // Init looks up the settings that handlers read.
-func (s *Server) Init(store *core.Store, settings *config.Settings, log hclog.Logger, types *Types) {
-	s.Store, s.Settings, s.Log, s.Types = store, settings, log, types
+func (s *Server) Init(store *core.Store, settings *config.Settings, log hclog.Logger, table *Table) {
+	s.Store, s.Settings, s.Log, s.Table, s.Types = store, settings, log, table, table.Types
 	s.Cluster = settings.Bool("cluster-enabled")
 	s.Limits = value.NewLimits(settings)
 	s.MaxBulk = settings.Value("proto-max-bulk-len")
@@ -90,3 +91,14 @@ func StateOf[T State](s *Server) T {
 	}
 	panic("command: no family has started a state of this type")
 }
+
+// Drain waits until everybody who is in the store has left it.
+func (s *Server) Drain() {
+	tx := s.Store.NewTx()
+	tx.Enter()
+	defer tx.Leave()
+	tx.Exclusive(func() {})
+}
+
+// Version is the version of Redis whose commands and replies the engine follows.
+const Version = "7.2.0"

@@ -1,0 +1,147 @@
+// Admission in cluster mode: the slot check of requests and of the commands of scripts.
+
+package redis
+
+import (
+	"errors"
+
+	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+)
+
+// awaitRoutes has a request wait that this node cannot place since it has not heard of its cluster yet, or is in none at the moment; false: there is no use in that.
+func (c *client) awaitRoutes(err error, r *clusternode.Routes) bool {
+	c.parked = (r.Stale || r.Shard == nil) && (errors.Is(err, command.ErrUnserved) || errors.Is(err, command.ErrClusterDown)) && c.holdReader()
+	if c.parked {
+		c.route.Asked = false // when it comes again, ASKING counts for it once more
+	}
+	return c.parked
+}
+
+// awaitMark suspends c until the nodes have agreed on a slot's marks; the request then comes again.
+func (c *client) awaitMark(slot int) {
+	e, p := c.e, &c.e.pause
+	c.parked, c.route.Asked = true, false // ASKING counts for it once more
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.suspend(c)
+	if p.marks.Has(slot) {
+		return
+	}
+	p.marks.Add(slot, slot)
+	engine.Go("opening a slot", e.log, func() {
+		defer func() { // also after a panic: clients wait for it
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			p.marks.Remove(slot)
+			p.resume()
+		}()
+		e.cluster.CommitMarks(slot)
+	})
+}
+
+// findSlot looks whether this node serves a request: nil, if it does.
+func (c *client) findSlot(cmd *command.Row) error {
+	if c.route.Open.Active() {
+		c.route.Open = clusternode.OpenSlot{}
+	}
+	c.found = false
+	if c.route.Asking && !c.route.Asked {
+		c.route.Asked = true // this request is the one
+	} else if c.route.Asked && c.multi == nil {
+		c.route.Asking, c.route.Asked = false, false
+	}
+	if len(cmd.Keys) > 0 || cmd == c.e.table.Exec {
+		c.findKeys(cmd)
+		c.found = true
+		r := c.e.cluster.Routes.Load()
+		if cmd.Single == 0 || !r.Plain.Has(c.Keys[0].Slot()) {
+			if len(r.Marks) > 0 {
+				if slot := c.Routing().NeedsMark(cmd, r); slot != clusternode.NoSlot {
+					c.awaitMark(slot)
+					return nil
+				}
+			}
+			c.route.Admitted = r
+			if err := c.Routing().Route(cmd, r); err != nil {
+				if c.awaitRoutes(err, r) {
+					return nil
+				}
+				return err
+			}
+		}
+	}
+	if c.e.alert.Load()&command.AlertReplica != 0 {
+		return c.refuseOnClusterReplica(cmd)
+	}
+	return nil
+}
+
+// refuseOnClusterReplica is refuseOnReplica in a cluster. A node that the cluster has made the primary, and that is not yet, has its clients come again.
+func (c *client) refuseOnClusterReplica(cmd *command.Row) error {
+	r := c.e.cluster.Routes.Load()
+	if r.IsPrimary && c.has(cmd, command.Write) {
+		return command.ErrClusterDown
+	}
+	return c.refuseOnReplica(cmd)
+}
+
+// What scripts are told in place of a redirection.
+var (
+	errScriptKey      error = command.ReplyError("ERR Script attempted to access a non local key in a cluster node")
+	errScriptSlots    error = command.ReplyError("ERR Script attempted to access keys that do not hash to the same slot")
+	errScriptUnserved error = command.ReplyError("ERR Script attempted to access a slot not served")
+	errScriptNoNodes  error = command.ReplyError("ERR Script attempted to execute a command while the cluster is down")
+	errNoClusterFlag  error = command.ReplyError("ERR Can not run script on cluster, 'no-cluster' flag is set.")
+	errScriptNoWrites error = command.ReplyError("ERR Script attempted to execute a write command while the cluster is down and readonly")
+)
+
+// keepTo says whether a script, called with some keys, may use those of one slot only.
+func (r *runner) keepTo(keys []core.Key, one bool) {
+	r.oneSlot, r.slot = one && r.e.cluster.On, -1
+	if r.oneSlot && len(keys) > 0 {
+		r.slot = keys[0].Slot()
+	}
+}
+
+// served tells whether a script's command, whose keys are locked, may use them here.
+func (r *runner) served(cmd *command.Row) error {
+	a, now := r.agent, r.e.cluster.Routes.Load()
+	if cmd.Single > 0 && now.Plain.Has(a.Keys[0].Slot()) {
+		return r.sameSlot()
+	}
+	a.route.Admitted, a.route.Open, a.route.Asking, a.route.ReadOnly = now, clusternode.OpenSlot{}, r.c.route.Asking, r.c.route.ReadOnly
+	err := a.Routing().Route(cmd, now)
+	if err == nil {
+		err = a.Routing().CheckKeys(a.Keys)
+	}
+	switch {
+	case err == nil:
+		return r.sameSlot()
+	case errors.Is(err, command.ErrUnserved):
+		return errScriptUnserved
+	case errors.Is(err, command.ErrClusterDown):
+		return errScriptNoNodes
+	case errors.Is(err, command.ErrReadsOnly):
+		return errScriptNoWrites
+	}
+	return errScriptKey
+}
+
+// sameSlot tells whether the keys of a script's command are in the slot of those before, where they have to be.
+func (r *runner) sameSlot() error {
+	if !r.oneSlot {
+		return nil
+	}
+	for _, k := range r.agent.Keys {
+		if r.slot < 0 {
+			r.slot = k.Slot()
+		}
+		if k.Slot() != r.slot {
+			return errScriptSlots
+		}
+	}
+	return nil
+}

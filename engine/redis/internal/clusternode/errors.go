@@ -1,0 +1,11 @@
+// Error replies of the commands about slots.
+
+package clusternode
+
+import "github.com/cachesrv/cachesrv/engine/redis/internal/command"
+
+var (
+	ErrNoCluster   error = command.ReplyError("ERR This instance has cluster support disabled")
+	errSlot        error = command.ReplyError("ERR Invalid slot")
+	errSlotOrCount error = command.ReplyError("ERR Invalid slot or number of keys")
+)

@@ -1,0 +1,253 @@
+// CLUSTER FAILOVER: a replica takes its primary's place.
+
+package clusternode
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/cluster"
+	"github.com/cachesrv/cachesrv/engine/group"
+	"github.com/cachesrv/cachesrv/engine/group/member"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
+)
+
+const (
+	forcedHandover = time.Second     // how long a primary waits for the replica that takes its place by force: nothing is lost if that has everything by then
+	forcedResponse = 5 * time.Second // how long the replica waits for the primary
+	forcedPoll     = 50 * time.Millisecond
+)
+
+var (
+	errNotOurReplica  = errors.New("that node is not a replica of this one")
+	errPrimarySilent  = errors.New("the primary does not respond, and may still accept writes")
+	errOtherCandidate = errors.New("another replica is in sync with the primary, and will be promoted automatically")
+)
+
+// CLUSTER FAILOVER [FORCE | TAKEOVER]
+//
+// The primary hands its place over when the replica has everything. FORCE is for a replica that will not have it, or a primary that does not answer. The nodes agree on that too. TAKEOVER is the same as
+// long as they can: if more than half of those that decide are gone for good, the node goes on without them.
+func cmdCLUSTERFAILOVER(c Request) error {
+	n := c.node
+	r := n.Routes.Load()
+	alone := len(c.Args) == 3 && command.EqualFold(c.Args[2], "takeover")
+	force := alone || len(c.Args) == 3 && command.EqualFold(c.Args[2], "force")
+	m := c.node.repl.Group.Present()
+	switch {
+	case len(c.Args) > 3 || len(c.Args) == 3 && !force:
+		return command.ErrSyntax
+	case r.Shard == nil || m == nil:
+		return errJoining
+	case r.IsPrimary && (!alone || m.InTouch()):
+		return errToReplica
+	}
+	_, self := r.state.Find(n.self())
+	run := func() error {
+		_ = n.until(func(r *Routes) bool { // the nodes agree a moment after it has all data that it could take over
+			_, self := r.state.Find(n.self())
+			return self == nil || self.InStep
+		})
+		return m.AskHandOver(self.Address())
+	}
+	if force {
+		run = n.forcePromotion
+	}
+	if alone {
+		run = func() error {
+			if err := n.recoverQuorum(); err != nil {
+				return err
+			}
+			return n.forcePromotion()
+		}
+	}
+	if !c.node.data.Start("failover", func() {
+		if err := run(); err != nil {
+			c.node.log.Warn("CLUSTER FAILOVER has failed", "reason", err)
+		}
+	}) {
+		return engine.ErrStopped
+	}
+	c.OK()
+	return nil
+}
+
+// forcePromotion has this replica become the primary with what it has. A primary that answers makes way itself.
+func (n *Node) forcePromotion() error {
+	for begin := time.Now(); ; time.Sleep(forcedPoll) {
+		r, m := n.Routes.Load(), n.repl.Group.Present()
+		err, free := errJoining, false
+		if r.Shard != nil && m != nil && !r.Stale {
+			if r.IsPrimary {
+				return nil
+			}
+			free, err = n.primaryIsGone(m, r)
+		}
+		switch {
+		case err != nil:
+		case free:
+			err = n.propose(promotionEntry(n.state(), n.self()), false)
+		default:
+			err = m.Ask(m.ControlOf(r.Shard.Lead()), nodeRequest{GiveWay: n.self()}, &nodeResponse{}, forcedResponse)
+			if _, self := r.state.Find(n.self()); err != nil && self.Synced > 0 { // the leases cover this replica
+				err = m.Force()
+			}
+		}
+		switch {
+		case err == nil:
+			return nil
+		case n.data.Closing():
+			return engine.ErrStopped
+		case time.Since(begin) > 2*n.nodeTimeout()+forcedResponse:
+			return errors.Join(errPrimarySilent, err)
+		}
+	}
+}
+
+// primaryIsGone tells whether the primary's place is: it takes no writes any more, since its process has ended, or since nobody who counts has heard of it for long.
+func (n *Node) primaryIsGone(m *member.Member, r *Routes) (bool, error) {
+	g := r.Shard.Group
+	p := g.Find(g.Primary)
+	switch {
+	case p == nil || m.Ended(p):
+		return true, nil
+	case !r.state.IsDown(p.ID):
+		return false, nil
+	case slices.ContainsFunc(g.Members, func(o group.Member) bool { return o.InStep && o.ID != n.self() }):
+		return false, errOtherCandidate
+	}
+	m.Renounce() // this one may have kept it going
+	return true, nil
+}
+
+// recoverQuorum returns when the nodes can decide. If they cannot for a while, this one goes on alone, unless another one does: people send TAKEOVER to a replica of each shard that has lost its primary,
+// and there must not be a cluster for each of them.
+func (n *Node) recoverQuorum() error {
+	n.recovering.Store(true)
+	defer n.recovering.Store(false)
+	var other time.Time // when one was last seen that goes on, and then asks this one to come
+	for begin := time.Now(); ; time.Sleep(forcedPoll) {
+		switch m := n.repl.Group.Present(); {
+		case n.data.Closing():
+			return engine.ErrStopped
+		case m == nil:
+		case m.InTouch(): // they were only choosing who leads, or there is another cluster by now
+			return nil
+		case n.otherRecovers(m):
+			other = time.Now()
+		}
+		if waited := time.Since(begin); waited > joinTimeout && time.Since(other) > forcedResponse || waited > 3*joinTimeout {
+			return n.forceNewCluster()
+		}
+	}
+}
+
+// otherRecovers tells whether another node has gone on alone, or is about to before this one.
+func (n *Node) otherRecovers(m *member.Member) bool {
+	answers := make(chan bool)
+	others := n.state().Members()
+	for _, o := range others {
+		engine.Go("search for a node that goes on", n.log, func() {
+			var a nodeResponse
+			err := m.Ask(m.ControlOf(&o), nodeRequest{}, &a, forcedHandover)
+			answers <- err == nil && a.ID == o.ID && (a.In != m.Within() || a.Rescues && a.ID < n.self())
+		})
+	}
+	found := false
+	for range others {
+		found = <-answers || found
+	}
+	return found
+}
+
+// forceNewCluster has this node decide without those that decided before, and asks the others that are left to come to it.
+func (n *Node) forceNewCluster() error {
+	n.changing.Lock()
+	defer n.changing.Unlock()
+	m := n.repl.Group.Take()
+	if m == nil {
+		return errChangingCluster
+	}
+	m.Close()
+	o, err := n.options(nil)
+	if err != nil {
+		return err
+	}
+	o.Alone, o.Left = true, m.Within()
+	if err := n.repl.Group.Start(o); err != nil {
+		return err
+	}
+	if err := n.until(func(r *Routes) bool { return r.state != nil && n.knowsProcess(r.state) }); err != nil {
+		return err
+	}
+	n.gather(n.repl.Group.Present(), o.Left)
+	return nil
+}
+
+// gather asks all nodes to take part in what this one goes on with, each by itself: some may not answer for long.
+func (n *Node) gather(m *member.Member, left string) {
+	for _, o := range n.state().Members() {
+		if o.ID != n.self() {
+			n.data.Start("gathering a node", func() { n.fetch(m, o.ID, left) })
+		}
+	}
+}
+
+// fetch asks a node until it has come from the cluster that was left. One that is gone is asked when it is back.
+func (n *Node) fetch(m *member.Member, id, left string) {
+	at := m.At()
+	come := nodeRequest{Come: []string{m.ControlOf(&at)}, To: m.Within(), Lost: true, Left: left}
+	for n.repl.Group.Present() == m {
+		_, o := n.state().Find(id)
+		if o == nil { // it has been forgotten
+			return
+		}
+		var a nodeResponse
+		if err := m.Ask(m.ControlOf(o), nodeRequest{}, &a, forcedHandover); err == nil && a.ID == id {
+			if a.In == come.To {
+				return
+			}
+			_ = m.Ask(m.ControlOf(o), come, &a, forcedHandover) // it is asked again
+		}
+		select {
+		case <-n.data.Stopping():
+			return
+		case <-time.After(forcedHandover / 5):
+		}
+	}
+}
+
+// handOverTo is the primary's side. Writes wait until the cluster has decided.
+func (n *Node) handOverTo(to string) error {
+	r := n.Routes.Load()
+	sh, heir := r.state.Find(to)
+	switch {
+	case heir == nil || sh != r.Shard || !r.IsPrimary:
+		return errNotOurReplica
+	case !n.repl.Primary.Failover.Begin():
+		return replication.ErrFailoverRuns
+	}
+	return n.repl.HandOver(heir.Address(), forcedHandover, func() error { return n.propose(promotionEntry(n.state(), to), false) })
+}
+
+// promotionEntry is the entry by which a node becomes its shard's primary, whatever it has. For the others the former primary's process has ended; if it has not, it joins again.
+func promotionEntry(s *cluster.State, to string) *cluster.Change {
+	sh, heir := s.Find(to)
+	if heir == nil {
+		return &cluster.Change{}
+	}
+	var steps []cluster.Change
+	if p := sh.Group.Find(sh.Group.Primary); p != nil {
+		was := *p
+		was.Boot = "" // no process is called that
+		steps = append(steps, cluster.Change{Change: group.Change{Action: group.Join, ID: p.ID, Member: was}})
+		if s.IsDown(p.ID) {
+			steps = append(steps, cluster.Change{Change: group.Change{Action: cluster.Down, ID: p.ID}})
+		}
+	}
+	steps = append(steps, cluster.Change{Change: group.Change{Action: group.Promote, ID: to, Term: sh.Group.Term, Revision: heir.Revision, Proven: true}})
+	return &cluster.Change{Change: group.Change{Action: cluster.Together}, Steps: steps}
+}

@@ -1,0 +1,337 @@
+// How a node comes into a cluster, and leaves it.
+
+package clusternode
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/cluster"
+	"github.com/cachesrv/cachesrv/engine/group"
+	"github.com/cachesrv/cachesrv/engine/group/member"
+)
+
+// What nodes ask each other, one of these at a time.
+type nodeRequest struct {
+	Found string   `json:",omitempty"` // tell about yourself; you were found at this host
+	Come  []string `json:",omitempty"` // join the cluster that has these control ports,
+	To    string   `json:",omitempty"` // and this name
+	Lost  bool     `json:",omitempty"` // although you are in another one, if that cannot decide any more
+	Left  string   `json:",omitempty"` // or if that is this one, for which it has taken the place
+
+	GiveWay string `json:",omitempty"` // let this replica take your place
+
+	Marked *cluster.Opening `json:",omitempty"` // have you marked a slot like this?
+
+	Holds *int `json:",omitempty"` // how many keys do you have in this slot?
+}
+
+type nodeResponse struct {
+	ID    string
+	Alone bool   // it knows no other node
+	Slots int    // that it serves
+	Size  int    // nodes of its cluster
+	In    string // the name of that, which no other one has
+
+	Rescues bool `json:",omitempty"` // it is about to go on alone: see rescue
+
+	Marked bool `json:",omitempty"`
+
+	Keys int `json:",omitempty"`
+
+	Claims slotClaims `json:",omitzero"` // in response to Found
+}
+
+// joinTimeout is how long MEET waits for the other node.
+const joinTimeout = 8 * time.Second
+
+var (
+	errTwoClusters     = errors.New("both nodes have a cluster of their own already: CLUSTER RESET takes one of them out")
+	errNotJoined       = errors.New("the node has not joined yet, try again")
+	errChangingCluster = errors.New("the node is leaving a cluster, or joining one")
+)
+
+// describeSelf is what others are told of this node.
+func (n *Node) describeSelf() nodeResponse {
+	r := n.Routes.Load()
+	a := nodeResponse{ID: n.self(), Size: len(r.state.Members()), Rescues: n.recovering.Load()}
+	if r.Stale { // others may have forgotten it meanwhile
+		a.Size = 0
+	}
+	a.Alone = a.Size <= 1 || r.Shard == nil // it may have been forgotten
+	if m := n.repl.Group.Present(); m != nil {
+		a.In = m.Within()
+		a.Alone = a.Alone && (a.Size > 0 || len(m.Others()) == 0) // one that has just started may not have heard yet what is agreed
+	}
+	if r.Shard != nil && !r.Stale {
+		a.Slots = cluster.RangesOf(&r.Shard.Slots).Len()
+	}
+	return a
+}
+
+// self is this node's id.
+func (n *Node) self() string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.ID
+}
+
+// handleRequest is member.Options.Ask.
+func (n *Node) handleRequest(question []byte) (any, error) {
+	var q nodeRequest
+	if err := json.Unmarshal(question, &q); err != nil {
+		return nil, err
+	}
+	if q.GiveWay != "" {
+		return n.describeSelf(), n.handOverTo(q.GiveWay)
+	}
+	if q.Marked != nil {
+		return nodeResponse{Marked: slices.Contains(n.Routes.Load().Marks, *q.Marked)}, nil
+	}
+	if q.Holds != nil && *q.Holds >= 0 && *q.Holds < core.SlotCount {
+		return nodeResponse{Keys: n.store.InSlot(*q.Holds)}, nil
+	}
+	if q.Found != "" {
+		n.foundAt(q.Found)
+	}
+	if own := n.describeSelf(); len(q.Come) > 0 && own.In != q.To {
+		if m := n.repl.Group.Present(); !own.Alone && (!q.Lost || m == nil || m.InTouch() && q.Left != own.In) {
+			return nil, errTwoClusters
+		}
+		left := ""
+		if q.Lost {
+			left = own.In
+		}
+		n.joinAsync(q.Come, q.To, left)
+	}
+	a := n.describeSelf()
+	if q.Found != "" {
+		a.Claims = n.claims()
+	}
+	return a, nil
+}
+
+// joinAsync has this node join a cluster in the background: the connection by which it is asked to ends with the present membership. left: see change.
+func (n *Node) joinAsync(join []string, in, left string) {
+	engine.Go("joining a cluster", n.log, func() {
+		if err := n.change(join, in, left, false); err != nil {
+			n.log.Error("This node cannot join the cluster", "error", err)
+		}
+	})
+}
+
+// meet brings two nodes into one cluster. Whichever is alone joins the other; where both are, the one that asks does, unless only it has slots.
+func (n *Node) meet(host string, control int) error {
+	m := n.repl.Group.Present()
+	if m == nil {
+		return errChangingCluster
+	}
+	at := controlOf(host, control)
+	var other nodeResponse
+	for begin := time.Now(); ; time.Sleep(5 * time.Millisecond) {
+		err := m.Ask(at, nodeRequest{Found: host}, &other, joinTimeout/4)
+		if err == nil {
+			break
+		}
+		if !errors.Is(err, io.EOF) || time.Since(begin) > joinTimeout/2 { // a node on a busy machine may give up a greeting that it has just begun to read
+			return err
+		}
+	}
+	own := n.describeSelf()
+	switch _, known := n.state().Find(other.ID); {
+	case known != nil, own.In == other.In && own.Size == 0: // they know now where they are
+		return nil
+	case own.Alone && (!other.Alone || other.Slots > 0 || own.Slots == 0):
+		if err := n.claims().conflict("this node", other.Claims); err != nil {
+			return err
+		}
+		if err := n.change([]string{at}, other.In, "", false); err != nil {
+			return err
+		}
+		return n.until(func(r *Routes) bool {
+			_, there := r.state.Find(other.ID)
+			return there != nil && r.Shard != nil && r.Shard.Group.Primary != ""
+		})
+	case !other.Alone:
+		return errTwoClusters
+	}
+	if err := other.Claims.conflict("the other node", n.claims()); err != nil {
+		return err
+	}
+	var come []string
+	for _, o := range n.state().Members() {
+		come = append(come, m.ControlOf(&o))
+	}
+	err := m.Ask(at, nodeRequest{Come: come, To: own.In}, &other, joinTimeout/4)
+	if err != nil && !member.Undecided(err) {
+		return err
+	}
+	late := n.until(func(r *Routes) bool { sh, _ := r.state.Find(other.ID); return sh != nil && sh.Group.Primary != "" })
+	if late != nil && err != nil {
+		return err
+	}
+	return late // whatever became of the question: the other's connections end with its membership, which may be before its answer is out
+}
+
+// until waits for a state.
+func (n *Node) until(is func(r *Routes) bool) error {
+	for begin := time.Now(); !is(n.Routes.Load()); time.Sleep(5 * time.Millisecond) {
+		if time.Since(begin) > joinTimeout {
+			return errNotJoined
+		}
+	}
+	return nil
+}
+
+// change leaves the node's cluster, and has it join another, or found one of its own (join is empty). It takes the slots that it has served alone there.
+// left is the name of its cluster, if the other one has taken the place of that: then it goes only once, whoever asks it to.
+func (n *Node) change(join []string, in, left string, newID bool) error {
+	n.changing.Lock()
+	defer n.changing.Unlock()
+	if m := n.repl.Group.Present(); left != "" && m != nil && m.Within() != left {
+		return nil
+	}
+	m := n.repl.Group.Take()
+	if m == nil {
+		return errChangingCluster
+	}
+	s := m.Agreed().(Agreement).State // the routes may be behind
+	own, _ := s.Find(m.ID())
+	if len(join) > 0 {
+		n.left.Store(nil)
+	}
+	n.mu.Lock()
+	n.JoinRequested = true
+	switch size := len(s.Members()); {
+	case len(join) > 0 && size == 0: // it is still joining another one, with the slots that it has
+	case len(join) > 0 && size == 1 && own != nil:
+		n.slots = cluster.RangesOf(&own.Slots)
+	default:
+		n.slots = nil
+	}
+	if n.slots == nil {
+		n.restored = core.Slots{}
+	}
+	if newID {
+		n.ID = ""
+	}
+	n.mu.Unlock()
+	m.Close()
+	host := n.savedHost()
+	if err := m.RemoveDir(); err != nil {
+		return err
+	}
+	if host != "" {
+		if err := n.saveHost(host); err != nil {
+			return err
+		}
+	}
+	o, err := n.options(join)
+	if err != nil {
+		return err
+	}
+	o.Within, o.Left = in, left
+	return n.repl.Group.Start(o)
+}
+
+// reset takes the node out of its cluster. hard: it gets a new id.
+func (n *Node) reset(hard bool) error {
+	m := n.repl.Group.Present()
+	if m == nil {
+		return errChangingCluster
+	}
+	r := n.Routes.Load()
+	if r.Shard != nil && len(r.state.Members()) > 1 {
+		steps := []cluster.Change{}
+		if r.IsPrimary && !r.Shard.Empty() && len(r.Shard.Group.Members) == 1 {
+			steps = append(steps, cluster.Change{Change: group.Change{Action: cluster.DelSlots}, Slots: cluster.RangesOf(&r.Shard.Slots)})
+		}
+		steps = append(steps, cluster.Change{Change: group.Change{Action: cluster.Down, ID: n.self()}}, cluster.Change{Change: group.Change{Action: group.Forget, ID: n.self()}})
+		leave := func() error {
+			for begin := time.Now(); ; {
+				err := n.propose(&cluster.Change{Change: group.Change{Action: cluster.Together}, Steps: steps}, true)
+				if err == nil || !member.Undecided(err) || time.Since(begin) > 2*joinTimeout || !m.MostAnswer() {
+					return err
+				} // they are choosing who leads, and may need this one's vote for that
+			}
+		}
+		if err := m.Leave(leave, joinTimeout/2); err != nil {
+			n.log.Warn("The cluster does not know that this node has left", "error", err)
+		}
+	}
+	n.mu.Lock()
+	if n.epoch = 0; !hard {
+		n.epoch = max(r.state.Epoch, 1) - 1 // it becomes a primary, which counts
+	}
+	n.mu.Unlock()
+	if len(r.state.Members()) > 1 {
+		n.left.Store(&departure{r, time.Now()})
+	}
+	n.Routes.Store(NewRoutes(&cluster.State{}, n.self(), true)) // no slots are taken along
+	if r.Shard != nil {
+		n.host.UnsubscribeSlots(&r.Shard.Slots)
+	}
+	return n.standAlone(func() error { return n.change(nil, "", "", hard) })
+}
+
+// standAlone returns when this node is the primary that leave makes of it. If it was a replica, the data is its former primary's, and goes.
+func (n *Node) standAlone(leave func() error) error {
+	follows := n.repl.Replica.Following.Load()
+	if err := leave(); err != nil {
+		return err
+	}
+	if err := n.until(func(r *Routes) bool {
+		return r.IsPrimary && r.Shard.Group.Primary != "" && !n.repl.Replica.Following.Load()
+	}); err != nil || !follows {
+		return err
+	}
+	return n.host.FlushAll()
+}
+
+// propose brings a change into the cluster's log, and has this node obey it. That the cluster is so already is no failure.
+func (n *Node) propose(c *cluster.Change, everywhere bool) error {
+	return n.RetryProposal(func() error {
+		m := n.repl.Group.Present()
+		if m == nil {
+			return errChangingCluster
+		}
+		return m.Propose(n.unclaimed(c), everywhere)
+	})
+}
+
+// RetryProposal proposes something until it is decided. Tools begin as soon as a server answers, so one that has just started waits until it is a node, and others until somebody leads.
+func (n *Node) RetryProposal(propose func() error) error {
+	for begin := time.Now(); ; time.Sleep(20 * time.Millisecond) {
+		r := n.Routes.Load()
+		joined := r.Shard != nil && !r.Stale // not afterwards: what was refused since it had not joined may be right by then
+		err := propose()
+		switch {
+		case err == nil || err.Error() == cluster.ErrSo.Error():
+			return nil
+		case errors.Is(err, errChangingCluster), time.Since(begin) > joinTimeout, !member.Undecided(err) && (joined || time.Since(n.started) > joinTimeout):
+			return err
+		}
+	}
+}
+
+// begin, Handover and Fail are for the moves of whole slots.
+func (n *Node) begin(m cluster.Move) error {
+	return n.propose(&cluster.Change{Change: group.Change{Action: cluster.MoveCreate}, Move: &m}, false)
+}
+
+// Handover gives the slots of a move to its target, in one entry of the log. An error says that the move has been called off: the source keeps them.
+func (n *Node) Handover(move string) error {
+	return n.propose(&cluster.Change{Change: group.Change{Action: cluster.MoveHandover, ID: move}}, false)
+}
+
+// Fail calls a move off.
+func (n *Node) Fail(move, reason string) {
+	if err := n.propose(&cluster.Change{Change: group.Change{Action: cluster.MoveFail, ID: move}, Reason: reason}, false); err != nil {
+		n.log.Debug("Cannot cancel a slot migration", "move", move, "error", err)
+	}
+}

@@ -1,0 +1,235 @@
+// Routing of the requests that the fast slot check does not admit: several keys, open slots, redirections.
+
+package clusternode
+
+import (
+	"cmp"
+	"net"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/cluster"
+	"github.com/cachesrv/cachesrv/engine/group"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+)
+
+// OpenSlot is the slot that a request needs, while its keys move one by one.
+type OpenSlot struct {
+	slot        int
+	migratingTo string // the shard to which keys leave; "": they do not
+	importing   bool   // keys come, and the client was sent here for them
+	many        bool   // the request has several keys
+}
+
+func (s *OpenSlot) Active() bool { return s.importing || s.migratingTo != "" }
+
+// Route is findSlot for requests that need a second look.
+func (c Request) Route(cmd *command.Row, r *Routes) error {
+	slot, many, err := c.slotOf(cmd)
+	if err != nil {
+		if first := r.ShardOf(slot); first == nil {
+			return command.ErrUnserved
+		}
+		return err
+	}
+	if slot < 0 {
+		return nil
+	}
+	to := r.ShardOf(slot)
+	if to == nil {
+		return c.unserved(slot, r)
+	}
+	channels := c.usesShardChannels(cmd)
+	writes := c.Has(cmd, command.Write)
+	if !r.Up {
+		switch {
+		case channels:
+			if !c.node.settings.Bool("cluster-allow-pubsubshard-when-down") {
+				return command.ErrClusterDown
+			}
+		case !c.node.settings.Bool("cluster-allow-reads-when-down"):
+			return command.ErrClusterDown
+		case writes:
+			return command.ErrReadsOnly
+		}
+	}
+	if (r.IsPrimary || c.ReadOnly && !writes) && !channels { // a replica must not take a key that has left for one that never was
+		out, in := r.Opened(slot, false), r.Opened(slot, true)
+		leave, come := out != nil && to == r.Shard, in != nil && (c.Asking || cmd.Flags&command.Asking != 0)
+		switch {
+		case (out != nil || in != nil) && cmd.Name == "migrate":
+			return nil
+		case (leave || come) && c.changesDatabase(cmd):
+			return command.ErrTryAgain
+		case leave:
+			c.Open = OpenSlot{slot: slot, migratingTo: out.Peer, many: many}
+			return nil
+		case come:
+			c.Open = OpenSlot{slot: slot, importing: true, many: many}
+			return nil
+		}
+	}
+	if to == r.Shard && (r.IsPrimary || (c.ReadOnly || channels) && !writes) {
+		return nil
+	}
+	return c.Redirect("MOVED", slot, to)
+}
+
+// unserved is the error for a slot that nobody serves.
+func (c Request) unserved(slot int, now *Routes) error {
+	left := c.node.left.Load()
+	if left == nil || now.Shard != nil && !now.Shard.Empty() || time.Since(left.at) > departureGrace {
+		return command.ErrUnserved
+	}
+	if to := left.ShardOf(slot); to != nil && !to.Leads(left.self) {
+		return c.Redirect("MOVED", slot, to)
+	}
+	return command.ErrUnserved
+}
+
+// changesDatabase tells whether a request, or one before it in a transaction, goes on to another database. While keys of its slot move one by one, nobody knows on which node that has them.
+func (c Request) changesDatabase(cmd *command.Row) bool {
+	if c.node.store.Databases() == 1 {
+		return false
+	}
+	return cmd.Name == "move" || cmd.Name == "copy" && slices.ContainsFunc(c.Args[3:], func(word []byte) bool { return command.EqualFold(word, "db") }) ||
+		c.Multi != nil && slices.ContainsFunc(c.Multi.Requests, func(q command.Queued) bool {
+			return q.Cmd.Name == "select" || q.Cmd.Name == "move" || q.Cmd.Name == "copy"
+		})
+}
+
+// usesShardChannels tells whether a request, or one of a transaction's, is about the channels of a shard, which its replicas serve too.
+func (c Request) usesShardChannels(cmd *command.Row) bool {
+	if cmd != c.node.table.Exec {
+		return cmd.Flags&command.PubSub != 0
+	}
+	return slices.ContainsFunc(c.Multi.Requests, func(q command.Queued) bool { return q.Cmd.Flags&command.PubSub != 0 && len(q.Cmd.Keys) > 0 })
+}
+
+// Redirect names the primary of a shard.
+func (c Request) Redirect(word string, slot int, to *cluster.Shard) error {
+	p := to.Lead()
+	if p == nil || p.Lost() {
+		return command.ErrClusterDown
+	}
+	host, port := c.endpoint(p)
+	return command.Redirection(word + " " + strconv.Itoa(slot) + " " + host + ":" + strconv.Itoa(port))
+}
+
+// endpoint is where the client reaches a node.
+func (c Request) endpoint(m *group.Member) (host string, port int) {
+	switch c.node.settings.Get("cluster-preferred-endpoint-type") {
+	case "hostname":
+		if host = m.Hostname; host == "" {
+			host = "?"
+		}
+	case "ip":
+		host = c.hostOf(m)
+	}
+	return host, c.portOf(m)
+}
+
+// hostOf is a node's address for clients like this one.
+func (c Request) hostOf(m *group.Member) string {
+	if c.Conn != nil {
+		if at, ok := c.Conn.Remote().(*net.TCPAddr); ok && at.IP.To4() == nil {
+			return cmp.Or(m.Clients.IPv6, m.Host)
+		}
+	}
+	return cmp.Or(m.Clients.IPv4, m.Host)
+}
+
+// portOf is a node's port for clients like this one.
+func (c Request) portOf(m *group.Member) int {
+	if c.Conn != nil && c.Conn.TLS() && m.TLSPort != 0 {
+		return cmp.Or(m.Clients.TLSPort, m.TLSPort)
+	}
+	return cmp.Or(m.Clients.Port, m.Port)
+}
+
+// slotOf is the slot of all keys of a request, or of a transaction's requests; -1 without keys. many: there are several different ones.
+func (c Request) slotOf(cmd *command.Row) (slot int, many bool, err error) {
+	slot = -1
+	var first []byte
+	add := func(name []byte, at int) bool {
+		if slot < 0 {
+			slot, first = at, name
+			return true
+		}
+		many = many || string(name) != string(first)
+		return slot == at
+	}
+	switch {
+	case cmd == c.node.table.Exec:
+		if c.Multi == nil {
+			return -1, false, nil
+		}
+		rest := c.Multi.Words
+		for _, q := range c.Multi.Requests {
+			for _, name := range shardChannels(q.Cmd, rest[:q.Words]) {
+				if !add(name, core.Slot(name)) {
+					return slot, many, command.ErrCrossSlot
+				}
+			}
+			for walk := q.Cmd.WalkKeys(rest[:q.Words]); walk.Next(); {
+				if name := rest[walk.Arg]; !add(name, core.Slot(name)) {
+					return slot, many, command.ErrCrossSlot
+				}
+			}
+			rest = rest[q.Words:]
+		}
+	case !cmd.HasKeys():
+		for _, name := range shardChannels(cmd, c.Args) {
+			if !add(name, core.Slot(name)) {
+				return slot, many, command.ErrCrossSlot
+			}
+		}
+	default:
+		for _, k := range c.Keys {
+			if !add(k.Name, k.Slot()) {
+				return slot, many, command.ErrCrossSlot
+			}
+		}
+	}
+	return slot, many, nil
+}
+
+// shardChannels are the channels of a request whose slot says which node serves them.
+func shardChannels(cmd *command.Row, args [][]byte) [][]byte {
+	switch {
+	case len(cmd.Keys) == 0 || cmd.HasKeys():
+		return nil
+	case cmd.Flags&command.Listener == 0: // SPUBLISH, CLUSTERSCAN
+		return args[1:2]
+	}
+	return args[1:]
+}
+
+// CheckKeys looks whether the keys of an open slot are here, once they are locked: they may leave until then.
+func (c Request) CheckKeys(keys []core.Key) error {
+	s := c.Open
+	if s.migratingTo == "" && !s.importing {
+		return nil
+	}
+	here, missing := false, false
+	for _, k := range keys {
+		if c.Tx.Find(c.DB, k).Ok() {
+			here = true
+		} else {
+			missing = true
+		}
+	}
+	switch {
+	case !missing:
+		return nil
+	case s.migratingTo != "" && here, s.importing && s.many:
+		return command.ErrTryAgain
+	case s.migratingTo != "":
+		if to := c.Admitted.state.Shard(s.migratingTo); to != nil {
+			return c.Redirect("ASK", s.slot, to)
+		}
+	}
+	return nil
+}

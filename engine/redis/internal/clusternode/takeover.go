@@ -1,0 +1,52 @@
+// How the data of a server that is in no cluster comes into one, while it is in use: a node follows it, and takes its place when that hands it over.
+
+package clusternode
+
+import (
+	"os"
+	"path/filepath"
+
+	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/cluster"
+)
+
+// takenOver is a file that says that the node has done so: from then on it goes by its cluster, whatever the setting says.
+const takenOver = "taken-over"
+
+// followFormer has the node be the successor of the server in cluster-takes-over, unless it has been that already: a cluster of its own with all slots, which follows that server as yet.
+func (n *Node) followFormer() {
+	if n.settings.Get("cluster-takes-over") != "" {
+		n.takingOver.Store(true)
+		n.slots = cluster.Ranges{{First: 0, Last: core.SlotCount - 1}}
+	}
+}
+
+// ReplicatesFormer implements replication.Cluster. A node that has taken over, or is not alone, follows its cluster.
+func (n shard) ReplicatesFormer() bool {
+	if !n.takingOver.Load() {
+		return false
+	}
+	if _, err := os.Stat(filepath.Join(n.dir, takenOver)); err == nil {
+		n.takingOver.Store(false)
+		return false
+	}
+	if len(n.state().Members()) > 1 {
+		n.log.Warn("cluster-takes-over has no effect: this node has a cluster")
+		n.takingOver.Store(false)
+		return false
+	}
+	return true
+}
+
+// takeOver makes the node the primary of all slots.
+func (n *Node) takeOver() error {
+	if err := os.WriteFile(filepath.Join(n.dir, takenOver), nil, 0o600); err != nil {
+		return err
+	}
+	if err := n.repl.Replica.Promote(); err != nil {
+		return err
+	}
+	n.takingOver.Store(false)
+	n.recheckLeaseWait(false)
+	return nil
+}

@@ -1,0 +1,156 @@
+// PSYNC and SYNC: a client asks for all data and the stream of its changes.
+
+package replication
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/resp"
+)
+
+// syncRequest is from where a replica wants the stream.
+type syncRequest struct {
+	id       string // of the history; "?": it has no data
+	next     int64  // number of the first byte that it wants, from 1
+	psync    bool   // it is told where it goes on
+	failover bool   // this server is to be the primary from now on
+}
+
+// PSYNC replicationid offset [FAILOVER]
+func cmdPSYNC(c Request) error {
+	next, ok := resp.ParseInt(c.Args[2])
+	if !ok {
+		return command.ErrNotInt
+	}
+	return c.startSync(syncRequest{id: string(c.Args[1]), next: next, psync: true, failover: len(c.Args) > 3 && command.EqualFold(c.Args[3], "failover")})
+}
+
+// SYNC
+func cmdSYNC(c Request) error { return c.startSync(syncRequest{id: "?"}) }
+
+// startSync makes the client a replica, unless it wants only the data.
+func (c Request) startSync(from syncRequest) error {
+	mgr := c.mgr
+	if c.Link != nil {
+		return nil
+	}
+	if from.failover {
+		switch _, _, follows := mgr.Replica.PrimaryAddr(); {
+		case mgr.Group.On && !mgr.takingOver():
+			return errGroupElects
+		case !follows:
+			return errTakeOver
+		case from.id != mgr.Changes.History().ID:
+			return errReplIDMismatch
+		}
+		if fault := mgr.Replica.Fault(); fault != "" {
+			return command.ReplyError("ERR this replica cannot be promoted: " + fault)
+		}
+	} else if err := mgr.checkCanSync(c.handshake.restore); err != nil {
+		return err
+	}
+	if len(c.W.Out) > 0 || c.Conn.Stats().OutPending > 0 {
+		return ErrPendingOutput
+	}
+	if c.handshake.rdbOnly {
+		return c.sendSnapshot()
+	}
+	l := newReplicaLink(c)
+	l.negotiate()
+	c.Link = l
+	c.client().BecomeReplica() // whatever it says now, the stream is all that it gets
+	c.Conn.SetClass(engine.Replica)
+	c.Conn.SetIdleExempt(true)
+	if !mgr.data.Start("replica", func() { l.begin(from) }) {
+		return engine.ErrStopped
+	}
+	return nil
+}
+
+// checkCanSync tells why the data cannot be copied now. Replicas ask again later. The data of a replica without a link is only for its primary, which asks for it when it has none.
+func (mgr *Manager) checkCanSync(restore bool) error {
+	switch {
+	case mgr.Primary.Failover.InProgress():
+		return errHandingOver
+	case !mgr.Replica.canServeSync() && !restore:
+		return errNoPrimaryLink
+	}
+	return nil
+}
+
+// begin has a replica go on where it was, or get all data.
+func (l *ReplicaLink) begin(from syncRequest) {
+	l.psync = from.psync
+	if err := l.mgr.Primary.admit(l, from); err != nil {
+		push(l.conn, "-"+err.Error()+"\r\n")
+		l.conn.Post(func(*engine.Worker) { l.conn.Close(err.Error()) })
+	}
+}
+
+// awaitOffset waits for the end of the stream that the primary has sent before it asked this replica to take over. false: it does not come.
+func (mgr *Manager) awaitOffset(pos uint64) bool {
+	for end := time.Now().Add(time.Second); mgr.Changes.End() < pos; time.Sleep(time.Millisecond) {
+		if time.Now().After(end) || mgr.data.Closing() {
+			return false
+		}
+	}
+	return true
+}
+
+// admit takes a replica in.
+func (r *Primary) admit(l *ReplicaLink, from syncRequest) error {
+	mgr := r.mgr
+	if from.failover {
+		if !mgr.awaitOffset(uint64(max(from.next-1, 0))) {
+			return errReplIDMismatch
+		}
+		mgr.log.Info("Failover request received: this server becomes the primary", "from", l.name())
+		promote := mgr.Replica.Promote
+		if mgr.clustered() {
+			promote = mgr.Cluster.TakeOver
+		}
+		if err := promote(); err != nil {
+			return command.ReplyError("ERR " + err.Error())
+		}
+	}
+	r.stream.Lock()
+	defer r.stream.Unlock()
+	if err := mgr.checkCanSync(l.Handshake.restore); err != nil {
+		return err
+	}
+	known := mgr.Changes.isComplete()
+	if !r.activate() {
+		return engine.ErrStopped
+	}
+	history := mgr.Changes.History()
+	if from.next > 0 && known && !l.note.cut && history.Has(from.id, uint64(from.next-1)) && l.follow(uint64(from.next-1)) == nil {
+		l.Phase.Store(PhaseOnline) // or it would be taken for one that waits for a full sync
+		if !r.Add(l) {
+			return engine.ErrGone
+		}
+		reply := "+CONTINUE\r\n"
+		if l.Handshake.psync2 {
+			reply = fmt.Sprintf("+CONTINUE %s\r\n", history.ID)
+		}
+		mgr.log.Info("Partial resynchronization request accepted", "replica", l.name(), "bytes", mgr.Changes.End()-uint64(from.next-1))
+		r.Stats.Partial.Add(1)
+		r.pruneRetained(l.name())
+		l.enter(PhaseOnline, reply)
+		l.online()
+		return nil
+	}
+	if !r.Add(l) {
+		return engine.ErrGone
+	}
+	if from.id != "?" {
+		r.Stats.Refused.Add(1)
+		mgr.log.Info("Partial resynchronization is not possible", "replica", l.name(), "its history", from.id, "its offset", from.next-1,
+			"history", history.ID, "former", history.Former().ID, "up to", history.Former().End, "offset", mgr.Changes.End())
+	}
+	mgr.log.Info("Full resync requested", "replica", l.name())
+	r.queueFullSync(l)
+	return nil
+}

@@ -1,0 +1,79 @@
+// REPLICAOF and SLAVEOF.
+
+package replication
+
+import (
+	"strings"
+
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/resp"
+)
+
+func replicaofCommands() []*command.Row {
+	const order = command.Admin | command.NoScript | command.Stale | command.NoAsyncLoading | command.Free
+	const host = `args:<host-port:{host port:int} | no-one:{NO ONE}>`
+	return []*command.Row{
+		{Name: "replicaof", Arity: 3, Flags: order, Group: "server", Since: "5.0.0", Syntax: host, Cost: "O(1)", Sum: "Makes the server a replica, or a master again.", Run: handler(cmdREPLICAOF)},
+		{Name: "slaveof", Arity: 3, Flags: order, Group: "server", Since: "1.0.0", Syntax: host, Cost: "O(1)", Gone: command.Deprecation{Since: "5.0.0", Instead: "`REPLICAOF`"}, Run: handler(cmdREPLICAOF),
+			Sum: "Makes the server a replica, or a master again."},
+	}
+}
+
+// REPLICAOF host port | NO ONE
+func cmdREPLICAOF(c Request) error {
+	mgr, by := c.mgr, command.Addr(c.Conn.Remote())
+	if mgr.Primary.Failover.InProgress() {
+		return command.ReplyError("ERR REPLICAOF not allowed while failing over.")
+	}
+	promote := mgr.Replica.Promote
+	switch {
+	case mgr.takingOver():
+		promote = mgr.Cluster.TakeOver
+	case mgr.clustered():
+		return command.ReplyError("ERR REPLICAOF not allowed in cluster mode.")
+	case mgr.Group.On:
+		return errGroupElects
+	}
+	if err := mgr.host.ScriptBusy(); err != nil { // the role changes when nobody is in the store, and nobody knows when that will be
+		return err
+	}
+	// Who is about to follow another one, or nobody, still follows: that is waited for.
+	host, port, follows := mgr.Replica.PrimaryAddr()
+	changes := c.Multi != nil && len(c.Multi.After) > 0 // by the same transaction
+	if command.EqualFold(c.Args[1], "no") && command.EqualFold(c.Args[2], "one") {
+		if follows || changes {
+			c.changeRole(promote)
+			mgr.log.Info("MASTER MODE enabled", "by", by)
+		}
+		c.OK()
+		return nil
+	}
+	n, ok := resp.ParseInt(c.Args[2])
+	if !ok || n < 0 || n > 65535 {
+		return command.ReplyError("ERR Invalid master port")
+	}
+	name := string(c.Args[1])
+	if follows && !changes && strings.EqualFold(name, host) && int(n) == port && !mgr.Replica.Switching() {
+		c.Status("OK Already connected to specified master")
+		return nil
+	}
+	c.changeRole(func() error { return mgr.Replica.ReplicateFrom(name, int(n), false, nil) })
+	mgr.log.Info("REPLICAOF enabled", "primary", name, "port", n, "by", by)
+	c.OK()
+	return nil
+}
+
+// changeRole runs f outside of the store, which has to be empty for that: at once, or behind the transaction that has keys locked.
+func (c Request) changeRole(f func() error) {
+	mgr := c.mgr
+	run := func() {
+		if err := f(); err != nil {
+			mgr.log.Error("Cannot change the server's replication role", "error", err)
+		}
+	}
+	if !c.Entered {
+		run()
+	} else if !c.Tx.Outside(run) {
+		c.Multi.After = append(c.Multi.After, run)
+	}
+}

@@ -1,0 +1,234 @@
+// membership: this server's part in a group, whose members choose the primary by themselves. It does what package group decides.
+
+package replication
+
+import (
+	"math"
+	"sync/atomic"
+	"time"
+
+	"github.com/cachesrv/cachesrv/config"
+	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/certs"
+	"github.com/cachesrv/cachesrv/engine/group"
+	"github.com/cachesrv/cachesrv/engine/group/member"
+	"github.com/cachesrv/cachesrv/engine/internal/barrier"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+)
+
+// Group is the zero value without a group. It is a member.Server.
+type Group struct {
+	member.Membership
+	mgr         *Manager
+	On          bool
+	Leases      atomic.Bool // it takes writes only while a lease lasts
+	Arbiter     bool
+	ClockOrigin time.Duration // when the engine's clock began, on that of leases
+
+	// Until when a replica shows no data under synchronous replication, on the clock of leases: clients may have been told that it is the primary, by a member that has not heard of the next one.
+	ReadsFencedUntil atomic.Int64
+
+	wasPrimary bool   // this server was the last primary that it heard of; as the next
+	announced  string // where the primary is that clients were last told of; the member's goroutine for roles has it
+
+	operator atomic.Pointer[engine.Conn] // waits for the reply to SENTINEL LEAVE or TAKEOVER, and is not sent away
+
+	Durability *config.Value // replication-durability
+	Barrier    *barrier.Barrier
+}
+
+func (g *Group) init(mgr *Manager) error {
+	g.mgr, g.On, g.Arbiter = mgr, mgr.settings.Get("group") != "" || mgr.clustered(), mgr.settings.Bool("group-arbiter")
+	g.ClockOrigin, g.Durability = member.Clock(mgr.started), mgr.settings.Value("replication-durability")
+	g.Barrier = barrier.New(g)
+	if g.Leases.Store(g.On); g.On {
+		g.ReadsFencedUntil.Store(math.MaxInt64) // until the group has said whom it follows
+		mgr.settings.OnChange("replication-durability", func(string) { g.Barrier.Update() })
+	}
+	mgr.settings.OnChange("availability-zone", func(zone string) {
+		if m := g.Present(); m != nil {
+			m.Move(func(at *group.Member) { at.Zone = zone })
+		}
+	})
+	g.SetLeaseFile(mgr.settings.Get("lease-file"))
+	mgr.settings.OnChange("lease-file", g.SetLeaseFile)
+	mgr.settings.Vet([]string{"replication-durability"}, g.vetDurability)
+	if _, err := g.vetDurability(mgr.settings.Get); err != nil {
+		return &config.Error{Where: mgr.settings.Source("replication-durability"), Setting: "replication-durability", Err: err}
+	}
+	return nil
+}
+
+// Unleased tells that this server would be the primary if it had a lease.
+func (g *Group) Unleased(alert uint32) bool {
+	return g.Leases.Load() && alert&command.AlertReplica == 0 && !g.Leased()
+}
+
+// NotPrimary is what clients are told that come to a primary without a lease.
+func (g *Group) NotPrimary() error {
+	if g.mgr.clustered() {
+		return command.ErrClusterDown
+	}
+	return ErrNotPrimary
+}
+
+// soleMember tells that the group has no other member, who might come for the changes.
+func (g *Group) soleMember() bool { return len(g.State().Members) == 1 }
+
+// replicaCount counts those that the group has, or the shard of a cluster; 0 where nobody knows.
+func (g *Group) replicaCount() (n int) {
+	for _, m := range g.State().Members {
+		if !m.Arbiter {
+			n++
+		}
+	}
+	return max(n-1, 0)
+}
+
+// Lease implements member.Server.
+func (g *Group) Lease(until time.Time) {
+	g.Grant(until)
+	g.mgr.store.HoldExpiryFrom(g.Wall(until).UnixMilli()) // another primary may decide from then on what expires
+	g.RecheckReplies()
+	g.mgr.roleSettled()
+}
+
+// Lead implements member.Server.
+func (g *Group) Lead() {
+	g.wasPrimary = true
+	if from := g.mgr.takeoverSource(); from != nil {
+		if err := g.mgr.Replica.follow(from, false); err != nil {
+			g.mgr.log.Error("Cannot replicate the server in cluster-takes-over", "error", err)
+		}
+		return
+	}
+	if err := g.mgr.Replica.Promote(); err != nil {
+		g.mgr.log.Error("This server cannot be the primary of its group", "error", err)
+	}
+	g.mgr.roleSettled()
+}
+
+// Follow implements member.Server.
+func (g *Group) Follow(host string, port int) {
+	if g.wasPrimary || g.ReadsFencedUntil.Load() == math.MaxInt64 {
+		g.ReadsFencedUntil.Store(int64(member.Clock(time.Now()) + group.Lease))
+	}
+	if g.wasPrimary && !g.mgr.clustered() { // a cluster's clients are redirected; the others' leave before a replica's data is shown to who asks for the primary's
+		g.wasPrimary = false
+		g.mgr.host.DisconnectClients(g.operator.Load())
+	}
+	if g.mgr.clustered() {
+		port = g.mgr.Cluster.LinkPort(host, port)
+	}
+	if err := g.mgr.Replica.follow(&primaryLink{host: host, port: port}, false); err != nil {
+		g.mgr.log.Error("This server cannot follow the primary of its group", "error", err)
+	}
+	g.mgr.roleSettled()
+}
+
+// Place implements member.Server.
+func (g *Group) Place() member.Place {
+	mgr := g.mgr
+	state, _ := mgr.Replica.state()
+	priority := int(mgr.settings.Int("replica-priority"))
+	if mgr.clustered() && mgr.settings.Bool("cluster-replica-no-failover") {
+		priority = 0 // never by itself; CLUSTER FAILOVER does not ask for it
+	}
+	return member.Place{Follows: state == stageConnected.String(), History: mgr.Changes.History().ID, Offset: mgr.Changes.End(), Priority: priority,
+		Sync: g.Durability.Int() != 0, Waiting: g.Barrier.Waiting(), Fault: g.fault()}
+}
+
+// fault says why the server cannot do its part: as a replica, or as a primary whose disk makes it refuse writes.
+func (g *Group) fault() string {
+	switch alert := g.mgr.alert.Load(); {
+	case alert&command.AlertReplica != 0:
+		return g.mgr.Replica.Fault()
+	case alert&command.AlertUnlogged != 0:
+		return "writes are refused because the append-only file cannot be written; free disk space"
+	case alert&command.AlertUnsaved != 0:
+		return "writes are refused because snapshots fail; free disk space and run BGSAVE"
+	}
+	return ""
+}
+
+// Position implements member.Candidate.
+func (g *Group) Position() (p group.Position, durable bool) {
+	mgr := g.mgr
+	if !mgr.Changes.isComplete() || mgr.Replica.Following.Load() && !mgr.Replica.inherits() {
+		return p, false
+	}
+	h, end := mgr.Changes.History(), mgr.Changes.End()
+	for h.ID != mgr.Changes.History().ID { // a full sync has ended in between
+		h, end = mgr.Changes.History(), mgr.Changes.End()
+	}
+	p = group.Position{History: h.ID, Offset: end}
+	for _, s := range h.Was {
+		p.Forks = append(p.Forks, group.Fork{History: s.ID, Offset: s.End})
+	}
+	return p, mgr.data.Log() != nil && mgr.settings.Get("appendfsync") == "always"
+}
+
+// Health is the member's, or the cluster's if the member does its part but no requests can be served.
+func (g *Group) Health() member.Status {
+	s := g.Status()
+	if s.Code == member.StatusOK && g.mgr.clustered() {
+		return g.mgr.Cluster.Status()
+	}
+	return s
+}
+
+// HasData implements member.Server.
+func (g *Group) HasData() bool { return g.mgr.HasKeys() }
+
+// joinGroup has the server take part in its group. Until that has decided it is a replica of nobody.
+func (mgr *Manager) joinGroup() error {
+	if from := mgr.settings.Get("replicaof"); from != "" {
+		mgr.log.Info("replicaof has no effect in a group, whose members choose the primary", "replicaof", from)
+	}
+	f := mgr.Replica
+	f.changing.Lock()
+	f.Demote()
+	f.changing.Unlock()
+	mgr.SetGate(mgr.data.Log())
+	setting, options := "group", mgr.memberOptions
+	if mgr.clustered() {
+		setting, options = "cluster-enabled", mgr.Cluster.Join
+	}
+	o, err := options()
+	if err == nil {
+		o.Former = member.FormerDir(o.Dir)
+		err = mgr.Group.Start(o)
+	}
+	if err != nil {
+		return &config.Error{Where: mgr.settings.Source(setting), Setting: setting, Err: err}
+	}
+	return nil
+}
+
+// Start begins the membership.
+func (g *Group) Start(o *member.Options) error {
+	o.System, o.Zone = g.mgr.host.Server().System(), g.mgr.settings.Get("availability-zone")
+	return g.Open(*o)
+}
+
+var ErrNoPort = member.ErrNoPort
+
+// memberOptions reads the settings.
+func (mgr *Manager) memberOptions() (*member.Options, error) {
+	s := mgr.settings
+	port := int(s.Int("port"))
+	if port == 0 || s.Bool("tls-replication") && s.Int("tls-port") != 0 {
+		port = int(s.Int("tls-port"))
+	}
+	o, err := member.FromSettings(s, port, mgr.Certificates(), mgr.log)
+	if err != nil {
+		return nil, err
+	}
+	if o.Changed = mgr.Group.announce; !mgr.Group.Arbiter {
+		o.Server, o.Engine = &mgr.Group, "redis"
+	}
+	return o, nil
+}
+
+// Certificates are the files with which members authenticate by certificate.
+func (mgr *Manager) Certificates() certs.Files { return member.CertificateFiles(mgr.settings) }

@@ -1,0 +1,158 @@
+// FAILOVER in a group: a replica takes this server's place, and nothing is lost.
+
+package replication
+
+import (
+	"net"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/changelog"
+	"github.com/cachesrv/cachesrv/engine/group"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+)
+
+var errNoGoodReplica error = command.ReplyError("NOGOODSLAVE No suitable replica to promote")
+
+const (
+	failoverTimeout         = 10 * time.Second // until a replica has everything, if the client does not say
+	shutdownFailoverTimeout = 3 * time.Second  // the same when the server is stopping
+	demotionTimeout         = 2 * time.Second  // until this server follows the new primary
+)
+
+// FAILOVER [TO host port] [TIMEOUT milliseconds]
+func cmdGroupFAILOVER(c Request) error {
+	s := command.Scanner{Args: c.Args[1:]}
+	to, patience := "", failoverTimeout
+	for s.More() {
+		if v, is := s.Option("timeout"); is {
+			ms := s.Integer(v, command.ErrNotInt)
+			if patience = command.Milliseconds(ms); s.Err == nil && ms <= 0 {
+				s.Fail(errFailoverTimeout)
+			}
+		} else if len(s.Args) > 2 && s.Word("to") {
+			port := s.Integer(s.Args[1], command.ErrNotInt)
+			to = net.JoinHostPort(string(s.Args[0]), strconv.FormatInt(port, 10))
+			s.Args = s.Args[2:]
+		} else {
+			s.Fail(errGroupFailover)
+		}
+	}
+	switch m := c.mgr.Group.Present(); {
+	case s.Err != nil:
+		return s.Err
+	case m == nil:
+		return errNoQuorum
+	case c.mgr.Replica.Following.Load():
+		return errFailoverReplica
+	case to != "" && !slices.ContainsFunc(m.State().Members, func(o group.Member) bool { return !o.Arbiter && o.ID != m.ID() && o.Address() == to }):
+		return errFailoverTarget
+	case !c.mgr.Primary.Failover.Begin():
+		return ErrFailoverRuns
+	}
+	if !c.mgr.data.Start("failover", func() { _ = c.mgr.HandOver(to, patience, nil) }) {
+		c.mgr.Primary.Failover.end()
+		return engine.ErrStopped
+	}
+	c.OK()
+	return nil
+}
+
+// HandOver hands the primary's role over. hand has begun. force, if there is one, is done when no replica has everything in time.
+func (mgr *Manager) HandOver(to string, patience time.Duration, force func() error) error {
+	defer mgr.Primary.Failover.end()
+	begin := time.Now()
+	mgr.pauseWrites(true)
+	defer mgr.pauseWrites(false)
+	defer mgr.Changes.Hush(changelog.HandingOver, false)
+	mgr.SendFinalGetAck()
+	m := mgr.Group.Present()
+	if m == nil {
+		return errNoQuorum
+	}
+	err := m.HandOver(to, patience)
+	if err != nil && force != nil {
+		err = force()
+	}
+	if err != nil {
+		mgr.log.Warn("This server stays the primary of its group", "reason", err)
+		return err
+	}
+	// What expired here before the role has changed would be another history.
+	for since := time.Now(); !mgr.Replica.Following.Load() && time.Since(since) < demotionTimeout; {
+		time.Sleep(time.Millisecond)
+	}
+	mgr.log.Info("Another server is the primary of the group", "writes waited", time.Since(begin).Round(time.Millisecond).String())
+	return nil
+}
+
+// HandOver implements member.Server.
+func (g *Group) HandOver(to string) error {
+	if !g.mgr.Primary.Failover.Begin() {
+		return ErrFailoverRuns
+	}
+	return g.mgr.HandOver(to, failoverTimeout, nil)
+}
+
+// Retire hands the role over before the server stops, if a replica can take it or soon will.
+func (g *Group) Retire() {
+	m := g.Present()
+	if m != nil && m.AwaitSuccessor(time.Duration(g.mgr.settings.Int("shutdown-timeout"))*time.Second) && g.mgr.Primary.Failover.Begin() {
+		m.StopsIn(2 * shutdownFailoverTimeout)
+		if g.mgr.HandOver("", shutdownFailoverTimeout, nil) == nil {
+			m.Retire()
+		}
+	}
+}
+
+// SetStopping keeps the server from being promoted while it prepares to stop.
+func (g *Group) SetStopping(on bool) {
+	if m := g.Present(); m != nil {
+		m.Stopping(on)
+	}
+}
+
+// NotifyStopped notifies the group that the server's data is on disk and final.
+func (g *Group) NotifyStopped() {
+	if m := g.Present(); m != nil {
+		m.Stopped()
+	}
+}
+
+// SENTINEL TAKEOVER master-name
+func cmdSENTINELtakeover(c Request) error { return c.runMemberOrder(c.mgr.Group.TakeOver) }
+
+// SENTINEL LEAVE master-name
+func cmdSENTINELleave(c Request) error { return c.runMemberOrder(c.mgr.Group.Depart) }
+
+// runMemberOrder suspends the client until an operator's order has been carried out.
+func (c Request) runMemberOrder(order func() error) error {
+	if string(c.Args[2]) != c.mgr.settings.Get("group") {
+		return errNoMaster
+	}
+	c.mgr.Group.operator.Store(c.Conn)
+	defer c.mgr.Group.operator.CompareAndSwap(c.Conn, nil)
+	return c.Commit(order)
+}
+
+// SENTINEL FAILOVER master-name
+func cmdSENTINELfailover(c Request) error {
+	s, m, err := c.groupState(string(c.Args[2]))
+	if err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(s.Members, func(o group.Member) bool { return o.InStep && !o.Arbiter && o.ID != s.Primary }) {
+		return errNoGoodReplica
+	}
+	if !c.mgr.data.Start("failover", func() {
+		if err := m.AskHandOver(""); err != nil {
+			c.mgr.log.Warn("The planned failover has failed", "reason", err)
+		}
+	}) {
+		return engine.ErrStopped
+	}
+	c.OK()
+	return nil
+}

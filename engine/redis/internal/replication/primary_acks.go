@@ -1,0 +1,42 @@
+// Acknowledgements: the offsets that replicas have confirmed, and requests for them.
+
+package replication
+
+// RequestAcks puts the question into the stream, unless it stands there behind a position already.
+func (r *Primary) RequestAcks(pos uint64) {
+	for r.Active.Load() {
+		asked := r.ackRequested.Load()
+		if asked > pos {
+			return
+		}
+		if at := r.mgr.Changes.End() + 1; r.ackRequested.CompareAndSwap(asked, at) {
+			if !r.mgr.Changes.Say([]byte("REPLCONF"), []byte("GETACK"), []byte("*")) {
+				r.ackRequested.CompareAndSwap(at, asked) // or nobody would ask when that is possible again
+			}
+			return
+		}
+	}
+}
+
+// AckedOffset is how much of the stream the replica says it has.
+func (l *ReplicaLink) AckedOffset() uint64 {
+	if reader := l.Reader.Load(); reader != nil {
+		return reader.Written()
+	}
+	return 0
+}
+
+// CountAcks counts the online replicas that have acknowledged an offset: as written to their AOF if synced is set.
+func (r *Primary) CountAcks(pos uint64, synced bool) (n int64) {
+	r.Mu.Lock()
+	defer r.Mu.Unlock()
+	for _, l := range r.List {
+		if l.Phase.Load() != PhaseOnline {
+			continue
+		}
+		if reader := l.Reader.Load(); synced && reader.Synced() >= pos || !synced && reader.Written() >= pos {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,189 @@
+// What a replica of another make or version understands, and keeping everything else from it.
+//
+// Redis and Valkey replicas skip a command that they do not know and keep acknowledging. All replicas share one stream
+// at the same offsets, so it cannot be rewritten for one of them. Instead the replica is disconnected before it has
+// the command, and gets a full sync in a format that it reads.
+
+package replication
+
+import (
+	"fmt"
+	"sync"
+
+	"github.com/cachesrv/cachesrv/engine/redis/internal/snapshot"
+	"github.com/cachesrv/cachesrv/engine/redis/rdb"
+)
+
+// features is a set of things in the stream that Redis 7.0 does not understand.
+type features uint16
+
+const (
+	featurePayload11 features = 1 << iota
+	featureFieldExpiry
+	featurePayload12
+	featureHashEx
+	featureRedis8
+	featureProducers
+	featureNack
+	featureValkey9
+	featureJSON
+
+	allFeatures = featureJSON<<1 - 1
+
+	// moduleFeatures depend on a module, which no handshake reveals.
+	moduleFeatures = featureJSON
+)
+
+// needs names the oldest servers that have one feature.
+func (f features) needs() string {
+	switch f {
+	case featurePayload11:
+		return "Redis 7.2 or Valkey"
+	case featureFieldExpiry:
+		return "Valkey 9, Redis 8 with repl-rdb-channel on, or Redis 7.4 with rdb-version 12 set on this server"
+	case featurePayload12:
+		return "Redis 7.4"
+	case featureHashEx:
+		return "Valkey 9, or Redis 8 with repl-rdb-channel on"
+	case featureRedis8:
+		return "Redis 8 with repl-rdb-channel on"
+	case featureProducers:
+		return "Redis 8.6 with repl-rdb-channel on"
+	case featureNack:
+		return "Redis 8.8 with repl-rdb-channel on"
+	case featureJSON:
+		return "a JSON module"
+	}
+	return "Valkey 9"
+}
+
+// The RDB versions of Redis 8.6 and 8.8.
+var (
+	producersVersion = rdb.KindStream4.Version()
+	nackVersion      = rdb.KindStream5.Version()
+)
+
+// dialect is what one replica is sent.
+type dialect struct {
+	features   features
+	version    int  // of a full sync, at least; 0: rdb-version
+	oldStreams bool // a full sync leaves out what Redis 8.6 and 8.8 have added to streams
+}
+
+// dialectOf works out the dialect from the handshake. loads is an RDB version that a Redis 8 has loaded, or is to try.
+func (mgr *Manager) dialectOf(w Handshake, loads int) dialect {
+	const redis74 = featurePayload11 | featureFieldExpiry | featurePayload12
+	setting := mgr.settings.Int("rdb-version")
+	switch {
+	case w.timed: // cachesrv
+		return dialect{features: allFeatures}
+	case w.valkey:
+		return dialect{features: featurePayload11 | featureFieldExpiry | featureHashEx | featureValkey9, version: rdb.Valkey}
+	case w.versioned: // Valkey 8
+		return dialect{features: featurePayload11, version: rdb.Version, oldStreams: true}
+	case w.redis8:
+		d := dialect{features: redis74 | featureHashEx | featureRedis8, version: max(rdb.Newest, loads)}
+		if loads >= producersVersion {
+			d.features |= featureProducers
+		}
+		if loads >= nackVersion {
+			d.features |= featureNack
+		}
+		return d
+	case w.Port == 0 && setting >= timedVersion: // a tool, not a server
+		return dialect{features: allFeatures}
+	case w.Port == 0:
+		return dialect{features: allFeatures &^ featureFieldExpiry}
+	case setting == timedVersion: // Redis 7 does not announce its version, so the operator has to
+		return dialect{features: redis74, oldStreams: true}
+	case setting == rdb.Valkey:
+		return dialect{version: rdb.Version, oldStreams: true}
+	case setting > rdb.Version:
+		return dialect{features: featurePayload11, oldStreams: true}
+	}
+	return dialect{oldStreams: true}
+}
+
+// peerNote is what is remembered of a replica from one connection to the next.
+type peerNote struct {
+	cut bool // it was disconnected before a command, so a partial resync would only meet that again
+
+	// Redis 8 does not announce its minor version, but refuses an RDB file newer than its own. So after a cut it gets a
+	// full sync with the version that brought the command; acknowledging that proves that it has the command too.
+	loads int
+
+	// Likewise, loading a full sync with a module's values shows that a replica has the module.
+	modules features
+}
+
+// peerNotes holds them by the address of the replica.
+type peerNotes struct {
+	mu    sync.Mutex // guards notes; a leaf
+	notes map[string]peerNote
+}
+
+// maxPeerNotes bounds the map. A replica that was forgotten is at worst disconnected once more.
+const maxPeerNotes = 1024
+
+func (p *peerNotes) get(name string) peerNote {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.notes[name]
+}
+
+func (p *peerNotes) set(name string, note peerNote) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if note == (peerNote{}) {
+		delete(p.notes, name)
+		return
+	}
+	if p.notes == nil || len(p.notes) >= maxPeerNotes {
+		p.notes = map[string]peerNote{}
+	}
+	p.notes[name] = note
+}
+
+// negotiate sets the link's dialect. It runs before anybody else sees the link.
+func (l *ReplicaLink) negotiate() {
+	l.note = l.mgr.Primary.peers.get(l.name())
+	l.dialect = l.mgr.dialectOf(l.Handshake, l.note.loads)
+	l.dialect.features |= l.note.modules
+	if l.Handshake.versioned && !l.Handshake.timed {
+		l.mgr.shared.ValkeyReplicas.Store(true)
+	}
+	if l.dialect.features != allFeatures && l.Handshake.Port != 0 {
+		l.filter = &streamFilter{allowed: l.dialect.features}
+	}
+}
+
+// understands reports whether the next piece of the stream may go to the replica, and disconnects it if not. l.use is
+// held.
+func (l *ReplicaLink) understands(piece []byte) bool {
+	if l.filter == nil {
+		return true
+	}
+	missing := l.filter.scan(piece)
+	if missing == 0 {
+		return true
+	}
+	if l.mode.Swap(modeIdle) == modeIdle {
+		return false
+	}
+	note := peerNote{cut: true, loads: l.note.loads, modules: l.note.modules | missing&moduleFeatures}
+	switch {
+	case l.Handshake.redis8 && missing == featureProducers:
+		note.loads = producersVersion
+	case l.Handshake.redis8 && missing == featureNack:
+		note.loads = nackVersion
+	}
+	l.mgr.Primary.peers.set(l.name(), note)
+	why := fmt.Sprintf("this %s needs %s", l.filter.command(), missing.needs())
+	l.mgr.log.Warn("Disconnecting a replica that may not understand a write. It needs a full sync", "replica", l.name(), "reason", why)
+	l.conn.Kill(why)
+	return false
+}
+
+func (d dialect) format() snapshot.Format {
+	return snapshot.Format{Version: d.version, OldStreams: d.oldStreams}
+}

@@ -1,0 +1,164 @@
+// streamFilter: finds the commands in the replication stream that a replica does not understand.
+
+package replication
+
+import (
+	"bytes"
+	"encoding/binary"
+
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/rdb"
+)
+
+// streamFilter reads the stream in pieces of any size, starting between two commands. It keeps only a few bytes of each
+// word, so a large command costs no memory.
+type streamFilter struct {
+	allowed features
+	missing features // the first that was needed and is not allowed
+
+	mark   byte  // '*' or '$' within the line that gives a count
+	number int64 // that count
+	left   int64 // bytes of the current word still to come, with its CRLF
+	skip   int64 // how many of them come before those that are kept
+	index  int   // of the current word in its command
+
+	name, word shortWord
+	options    bool // the word may be an option of XADD or XTRIM
+	operand    bool // it is the value of one
+}
+
+// shortWord is the start of a word, in upper case unless it is binary.
+type shortWord struct {
+	bytes [16]byte
+	n     int
+}
+
+func (w *shortWord) text() []byte { return w.bytes[:w.n] }
+
+// command is the name of the command that scan has stopped at.
+func (s *streamFilter) command() string { return string(s.name.text()) }
+
+// scan reads the next piece. It returns the first feature that is needed and not allowed, no later than in the piece
+// that completes the command; from then on it always returns that.
+func (s *streamFilter) scan(b []byte) features {
+	for len(b) > 0 && s.missing == 0 {
+		if s.left == 0 {
+			s.header(b[0])
+			b = b[1:]
+			continue
+		}
+		n := min(s.left, int64(len(b)))
+		if body := min(n, s.left-2); s.skip < body {
+			s.word.n += copy(s.word.bytes[s.word.n:], b[s.skip:body])
+		}
+		s.skip, s.left, b = max(s.skip-n, 0), s.left-n, b[n:]
+		if s.left == 0 {
+			s.missing = s.needed() &^ s.allowed
+			s.index++
+		}
+	}
+	return s.missing
+}
+
+// header reads one byte outside of a word.
+func (s *streamFilter) header(c byte) {
+	switch {
+	case c == '*' || c == '$':
+		s.mark, s.number = c, 0
+	case c >= '0' && c <= '9':
+		s.number = min(s.number*10+int64(c-'0'), command.RecordedBulk)
+	case c == '\n' && s.mark == '*':
+		s.mark, s.index = 0, 0
+	case c == '\n' && s.mark == '$':
+		s.mark, s.left, s.skip, s.word.n = 0, s.number+2, 0, 0
+		if s.inPayload() {
+			s.skip = max(s.number-rdb.FootBytes, 0)
+		}
+	}
+}
+
+func (s *streamFilter) inPayload() bool {
+	return s.index == 3 && (string(s.name.text()) == "RESTORE" || string(s.name.text()) == "RESTORE-ASKING")
+}
+
+// needed is the feature that the word which has just ended needs, 0 if none.
+func (s *streamFilter) needed() features {
+	word := s.word.text()
+	if s.inPayload() {
+		if len(word) < rdb.FootBytes {
+			return 0
+		}
+		return payloadFeature(int(binary.LittleEndian.Uint16(word)))
+	}
+	if s.index > 0 && !s.options {
+		return 0
+	}
+	for i, c := range word {
+		if c >= 'a' && c <= 'z' {
+			word[i] = c - 'a' + 'A'
+		}
+	}
+	switch s.index {
+	case 0:
+		s.name, s.options, s.operand = s.word, string(word) == "XADD" || string(word) == "XTRIM", false
+		return CommandFeature(word)
+	case 1: // the key
+		return 0
+	}
+	return s.option(word)
+}
+
+// option reads a word of XADD or XTRIM that may be an option.
+func (s *streamFilter) option(word []byte) features {
+	switch string(word) {
+	case "IDMP", "IDMPAUTO":
+		s.options = false
+		return featureProducers
+	case "KEEPREF", "DELREF", "ACKED":
+		return featureRedis8
+	case "MAXLEN", "MINID", "LIMIT", "=", "~":
+		s.operand = true
+	case "NOMKSTREAM":
+	default: // unless it is an operand, the ID; fields follow
+		s.options, s.operand = s.operand, false
+	}
+	return 0
+}
+
+// CommandFeature covers what this server records, and what it passes on unchanged from a primary of another make.
+func CommandFeature(name []byte) features {
+	switch string(name) {
+	case "HEXPIRE", "HEXPIREAT", "HPEXPIRE", "HPEXPIREAT", "HPERSIST":
+		return featureFieldExpiry
+	case "HSETEX", "HGETEX", "HGETDEL":
+		return featureHashEx
+	case "XDELEX", "XACKDEL", "DELEX", "MSETEX":
+		return featureRedis8
+	case "XCFGSET", "XIDMPRECORD":
+		return featureProducers
+	case "XNACK", "INCREX":
+		return featureNack
+	case "DELIFEQ":
+		return featureValkey9
+	}
+	if bytes.HasPrefix(name, []byte("JSON.")) {
+		return featureJSON
+	}
+	return 0
+}
+
+func payloadFeature(version int) features {
+	switch {
+	case version >= rdb.Valkey:
+		return featureValkey9
+	case version >= nackVersion:
+		return featureNack
+	case version == producersVersion:
+		return featureProducers
+	case version == rdb.Newest:
+		return featurePayload12
+	case version > rdb.Version:
+		return featurePayload11
+	}
+	return 0
+}

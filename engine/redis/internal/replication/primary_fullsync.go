@@ -1,0 +1,343 @@
+// Full syncs: one pass over the data serves all replicas that wait for it.
+
+package replication
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/snapshot"
+	"github.com/cachesrv/cachesrv/engine/redis/persistence"
+	"github.com/cachesrv/cachesrv/engine/redis/rdb"
+)
+
+// timedVersion is the version of snapshots that hashes with fields that expire need.
+var timedVersion = int64(rdb.KindHashTTL.Version())
+
+// syncBackoff remembers a replica's full syncs, so that one that cannot keep up does not get one after another.
+type syncBackoff struct {
+	last time.Time
+	n    int // in a row
+}
+
+const (
+	backoffReset       = 10 * time.Minute
+	maxBackoff         = time.Minute
+	syncsBeforeBackoff = 3 // full syncs in a row before the next has to wait
+)
+
+// delay is how long after the last full sync the next may begin.
+func (t syncBackoff) delay() time.Duration {
+	if t.n < syncsBeforeBackoff {
+		return 0
+	}
+	return min(maxBackoff, time.Second<<min(t.n-syncsBeforeBackoff, 10))
+}
+
+// next counts one more full sync, which begins now.
+func (t syncBackoff) next() syncBackoff {
+	if time.Since(t.last) > backoffReset {
+		t.n = 0
+	}
+	return syncBackoff{time.Now(), t.n + 1}
+}
+
+// queueFullSync has a full sync done for a replica.
+func (r *Primary) queueFullSync(l *ReplicaLink) {
+	r.Mu.Lock()
+	defer r.Mu.Unlock()
+	for name, t := range r.backoffs {
+		if time.Since(t.last) > backoffReset {
+			delete(r.backoffs, name)
+		}
+	}
+	if !r.syncing {
+		r.syncing = r.mgr.data.StartLowPriority("full syncs", r.syncAll)
+	}
+	select {
+	case r.wake <- struct{}{}:
+	default:
+	}
+}
+
+// syncAll serves those that wait, and ends when there are none.
+func (r *Primary) syncAll() {
+	for {
+		left, any := r.nextSync()
+		switch {
+		case !any:
+			return
+		case left > 0:
+			select {
+			case <-r.mgr.data.Stopping():
+				return
+			case <-r.wake:
+			case <-time.After(left):
+			}
+			continue
+		}
+		if r.mgr.data.Await(context.Background(), persistence.SendJob) != nil {
+			return
+		}
+		err := r.sync()
+		r.mgr.data.Finish()
+		if err != nil {
+			r.mgr.log.Warn("Full sync failed", "error", err)
+		}
+	}
+}
+
+// nextSync tells when the next pass may begin: repl-diskless-sync-delay after the first replica came, so that others can join it, or at once if there are no others.
+func (r *Primary) nextSync() (left time.Duration, any bool) {
+	all := r.mgr.Group.replicaCount()
+	r.Mu.Lock()
+	defer r.Mu.Unlock()
+	delay := time.Duration(r.mgr.settings.Int("repl-diskless-sync-delay")) * time.Second
+	if all > 0 && r.servers() >= all {
+		delay = 0
+	}
+	most, ready := r.mgr.settings.Int("repl-diskless-sync-max-replicas"), int64(0)
+	left = time.Hour
+	for _, l := range r.List {
+		if l.Phase.Load() != phaseWaiting || l.conn.Killed() {
+			continue
+		}
+		any = true
+		rest := r.backoffOf(l)
+		if rest == 0 {
+			ready++
+		}
+		if form := r.form(l); form.inOnePiece || form.filtered {
+			left = min(left, rest)
+		} else {
+			left = min(left, max(rest, delay-time.Since(l.since)))
+		}
+	}
+	if most > 0 && ready >= most {
+		left = 0
+	}
+	r.syncing = any
+	return left, any
+}
+
+// servers counts the replicas that are here. Programs that copy the data tell no port. mu is held.
+func (r *Primary) servers() (n int) {
+	for _, l := range r.List {
+		if l.Handshake.Port != 0 && !l.conn.Killed() {
+			n++
+		}
+	}
+	return n
+}
+
+// backoffOf is how long a replica has to wait since it had full syncs before. mu is held.
+func (r *Primary) backoffOf(l *ReplicaLink) time.Duration {
+	t := r.backoffs[l.name()]
+	return max(0, t.delay()-time.Since(t.last))
+}
+
+// noteSync remembers that a replica gets a full sync. Programs that copy the data tell no port: they come once, and others of their host after them. mu is held.
+func (r *Primary) noteSync(l *ReplicaLink) {
+	if l.Handshake.Port == 0 {
+		return
+	}
+	r.backoffs[l.name()] = r.backoffs[l.name()].next()
+}
+
+// syncForm is what a replica is sent. Those that want the same get it together.
+type syncForm struct {
+	inOnePiece          bool // a file, since it wants to know the length, or the server is told to
+	filtered, functions bool // see replicaWish
+	dialect             dialect
+}
+
+func (r *Primary) form(l *ReplicaLink) syncForm {
+	return syncForm{!l.Handshake.eofMark || !r.mgr.settings.Bool("repl-diskless-sync"), l.Handshake.filtered, l.Handshake.functions, l.dialect}
+}
+
+// sync sends one snapshot to those that wait for one of the same form.
+func (r *Primary) sync() error {
+	r.Mu.Lock()
+	var form syncForm
+	for _, l := range r.List {
+		if l.Phase.Load() == phaseWaiting && r.backoffOf(l) == 0 && !l.conn.Killed() {
+			form = r.form(l)
+			break
+		}
+	}
+	r.Mu.Unlock()
+	p := &syncPass{r: r, form: form}
+	err := engine.Catch("full sync", r.mgr.log, p.send)
+	if err != nil && !p.begun { // they would be tried again at once
+		r.Mu.Lock()
+		p.to = r.waiting(form)
+		r.Mu.Unlock()
+	}
+	for _, l := range p.to {
+		switch {
+		case err != nil:
+			l.conn.Kill(err.Error())
+		case form.inOnePiece:
+			r.mgr.log.Info("Synchronization with replica succeeded", "replica", l.name())
+			l.online()
+		}
+	}
+	return err
+}
+
+// waiting are those that a pass of a form serves. mu is held.
+func (r *Primary) waiting(form syncForm) (list []*ReplicaLink) {
+	for _, l := range r.List {
+		if l.Phase.Load() == phaseWaiting && r.backoffOf(l) == 0 && r.form(l) == form {
+			list = append(list, l)
+		}
+	}
+	return list
+}
+
+// syncPass is one snapshot on its way to some replicas. It is their io.Writer; the slowest sets the pace.
+type syncPass struct {
+	r     *Primary
+	form  syncForm
+	mark  string
+	begun bool // the snapshot has begun, and to are those that it is for
+	to    []*ReplicaLink
+}
+
+// begin is called when the store is held: what is in it now is what the replicas get, and the stream goes on behind it.
+func (p *syncPass) begin() {
+	mgr := p.r.mgr
+	history := mgr.Changes.History()
+	if _, _, follows := mgr.Replica.PrimaryAddr(); !follows || !history.Foreign { // what follows is this server's own
+		mgr.Changes.Reselect()
+	}
+	end, id := mgr.Changes.End(), history.ID
+	p.begun = true
+	p.r.Mu.Lock()
+	defer p.r.Mu.Unlock()
+	for _, l := range p.r.waiting(p.form) {
+		if !p.form.filtered && l.ignoresExpiry() {
+			l.refuseTimed()
+			continue
+		}
+		if l.follow(end) != nil {
+			continue
+		}
+		p.r.noteSync(l)
+		p.r.peers.set(l.name(), peerNote{}) // a version that it cannot load is not tried again
+		head := ""
+		if l.psync {
+			head = fmt.Sprintf("+FULLRESYNC %s %d\r\n", id, end)
+		}
+		phase := phaseWriting
+		if !p.form.inOnePiece {
+			head += "$EOF:" + p.mark + "\r\n"
+			phase = phaseSending
+		}
+		if l.enter(phase, head) {
+			l.bulk = mgr.Bulk(l.conn)
+			p.to = append(p.to, l)
+			p.r.Stats.Full.Add(1)
+		}
+	}
+}
+
+// send writes the snapshot to the replicas, by way of a file if they want to know its length first.
+func (p *syncPass) send() error {
+	defer func() {
+		for _, l := range p.to {
+			l.bulk.Close()
+		}
+	}()
+	if p.form.inOnePiece {
+		return p.sendFile()
+	}
+	raw := make([]byte, 20)
+	if _, err := rand.Read(raw); err != nil {
+		return err
+	}
+	p.mark = hex.EncodeToString(raw)
+	if err := p.write(p); err != nil {
+		return err
+	}
+	for _, l := range p.to { // What came behind the mark would hide it: the stream begins when the replica says that it has found it, which may be at once.
+		l.enter(phaseLoading, "")
+	}
+	_, err := p.Write([]byte(p.mark))
+	return err
+}
+
+// write writes what they want.
+func (p *syncPass) write(to io.Writer) error {
+	mgr := p.r.mgr
+	if !p.form.filtered {
+		return mgr.snapshots.Write(context.Background(), to, snapshot.Options{Format: p.form.dialect.format()}, p.begin)
+	}
+	mgr.Replica.Step.Lock()
+	tx := mgr.store.NewTx()
+	tx.Enter()
+	tx.Exclusive(p.begin)
+	tx.Leave()
+	mgr.Replica.Step.Unlock()
+	return mgr.writeFor(Handshake{filtered: true, functions: p.form.functions}, to)
+}
+
+func (p *syncPass) sendFile() error {
+	mgr := p.r.mgr
+	return mgr.sendViaFile(func(f io.Writer) error {
+		err := p.write(f)
+		for _, l := range p.to {
+			l.enter(phaseSending, "")
+		}
+		return err
+	}, p)
+}
+
+// sendViaFile has something written to a file of its own, and that sent behind its length.
+func (mgr *Manager) sendViaFile(write func(io.Writer) error, to io.Writer) error {
+	name := mgr.data.DataFile("temp-send-" + strconv.Itoa(os.Getpid()) + ".rdb")
+	f, err := mgr.data.Files.Open(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	defer func() {
+		_ = f.Close()
+		_ = mgr.data.Files.Remove(name)
+	}()
+	if err := write(f); err != nil {
+		return err
+	}
+	size, err := f.Size()
+	if err != nil {
+		return err
+	}
+	if _, err := fmt.Fprintf(to, "$%d\r\n", size); err != nil {
+		return err
+	}
+	_, err = io.CopyBuffer(struct{ io.Writer }{to}, struct{ io.Reader }{io.NewSectionReader(f, 0, size)}, make([]byte, snapshot.SpoolBuffer))
+	return err
+}
+
+// Write implements io.Writer. A replica that has gone, or takes nothing, is left out.
+func (p *syncPass) Write(b []byte) (int, error) {
+	p.to = slices.DeleteFunc(p.to, func(l *ReplicaLink) bool {
+		_, err := l.bulk.Write(b)
+		if err != nil {
+			l.bulk.Close()
+			l.conn.Kill(err.Error())
+		}
+		return err != nil
+	})
+	if len(p.to) == 0 {
+		return 0, engine.ErrGone
+	}
+	return len(b), nil
+}

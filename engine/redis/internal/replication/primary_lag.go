@@ -1,0 +1,103 @@
+// Replication lag: the age of the oldest change that a replica has not applied.
+
+package replication
+
+import (
+	"sort"
+	"sync"
+	"time"
+)
+
+// streamTimes records when the stream reached its offsets, on the engine's clock. It is fed when changes are sent to
+// replicas and once a second, so recording a change does not read the clock.
+type streamTimes struct {
+	mu      sync.Mutex // guards samples; a leaf
+	samples []streamTime
+}
+
+// streamTime says that the bytes after the previous sample, up to end, were written at about a time.
+type streamTime struct {
+	end uint64
+	at  time.Duration
+}
+
+const (
+	lagResolution = 10 * time.Millisecond
+	lagPrecision  = 16 // old samples are merged while the error stays near this fraction of their age
+	maxLagSamples = 1024
+)
+
+func (t *streamTimes) note(end uint64, now time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if n := len(t.samples); n > 0 {
+		last := &t.samples[n-1]
+		if end <= last.end {
+			return
+		}
+		if now-last.at < lagResolution {
+			last.end = end
+			return
+		}
+	}
+	if len(t.samples) >= maxLagSamples {
+		t.thin(now)
+	}
+	t.samples = append(t.samples, streamTime{end, now})
+}
+
+// thin merges samples that are close together for their age. mu is held.
+func (t *streamTimes) thin(now time.Duration) {
+	kept := t.samples[:1]
+	for _, s := range t.samples[1:] {
+		if last := &kept[len(kept)-1]; s.at-last.at <= (now-s.at)/lagPrecision {
+			last.end = s.end
+		} else {
+			kept = append(kept, s)
+		}
+	}
+	t.samples = kept
+}
+
+// reset forgets all samples: the stream continues at the offsets of another history.
+func (t *streamTimes) reset() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.samples = nil
+}
+
+// after returns when the first byte after an offset was written; false if there is none yet.
+func (t *streamTimes) after(offset uint64) (at time.Duration, ok bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	i := sort.Search(len(t.samples), func(i int) bool { return t.samples[i].end > offset })
+	if i == len(t.samples) {
+		return 0, false
+	}
+	return t.samples[i].at, true
+}
+
+// ackOverdue is when a replica, which acknowledges once a second, is taken to have stalled.
+const ackOverdue = 1500 * time.Millisecond
+
+// lag is the replication lag of a replica that acknowledged an offset at some time. Between two acknowledgements it is
+// the lag at the last one: otherwise a healthy replica would appear to be up to a second behind.
+func (t *streamTimes) lag(offset uint64, acked, now time.Duration) time.Duration {
+	written, behind := t.after(offset)
+	switch {
+	case !behind:
+		return 0
+	case now-acked > ackOverdue:
+		return now - written
+	}
+	return max(acked-written, 0)
+}
+
+// replicationLag is that of one replica. During a full sync it is the time since the replica asked for it.
+func (l *ReplicaLink) replicationLag() time.Duration {
+	if l.Phase.Load() != PhaseOnline {
+		return time.Since(l.since)
+	}
+	acked := time.Duration(l.Acked.Load())
+	return l.mgr.Primary.times.lag(l.AckedOffset(), acked, l.mgr.clock())
+}

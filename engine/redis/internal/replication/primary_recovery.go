@@ -1,0 +1,160 @@
+// A primary that has lost its data gets it back from the replicas that it had. Without that it would be back before anybody noticed, and its replicas would throw away what they have.
+
+package replication
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"net"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/cachesrv/cachesrv/engine/psync"
+)
+
+// ReplicasFile lists the replicas in the data directory, one address a line, while there are any. The port follows the name: a server that begins without data must not take
+// that of another one.
+const (
+	ReplicasFile      = "replicas"
+	earlyReplicasFile = "replicas.list" // of versions that had one for the directory
+)
+
+// How long a server without data waits for its replicas, and for an answer of each.
+const (
+	recoveryTimeout      = 10 * time.Second
+	recoveryProbeTimeout = time.Second
+)
+
+// saveList keeps the list of replicas up to date. One that has gone stays until another one comes.
+func (r *Primary) saveList() {
+	var names []string
+	for _, l := range r.Online() {
+		if l.Handshake.Port != 0 {
+			names = append(names, l.name())
+		}
+	}
+	slices.Sort(names)
+	text := strings.Join(names, "\n")
+	if _, _, follows := r.mgr.Replica.PrimaryAddr(); text == "" || text == r.savedList || follows {
+		return
+	}
+	r.savedList = text
+	name := r.mgr.data.OwnFile(ReplicasFile)
+	f, err := r.mgr.data.Files.Open(name+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
+	if err == nil {
+		_, err = f.Write([]byte(text + "\n"))
+		err = errors.Join(err, f.Close())
+	}
+	if err == nil {
+		err = r.mgr.data.Files.Rename(name+".new", name)
+	}
+	if err != nil {
+		r.mgr.log.Warn("Cannot write the replica list. If this server restarts without its data, it cannot recover the data from its replicas", "error", err)
+	}
+}
+
+// removeList removes the list.
+func (r *Primary) removeList() {
+	r.savedList = ""
+	if err := r.mgr.data.Files.Remove(r.mgr.data.OwnFile(ReplicasFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		r.mgr.log.Warn("Cannot remove the replica list", "error", err)
+	}
+}
+
+// migrateList takes over the list that an early version has left.
+func (r *Primary) migrateList() {
+	own, early := r.mgr.data.OwnFile(ReplicasFile), r.mgr.data.DataFile(earlyReplicasFile)
+	if _, err := r.mgr.data.Files.Stat(own); !errors.Is(err, fs.ErrNotExist) {
+		return
+	}
+	if err := r.mgr.data.Files.Rename(early, own); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		r.mgr.log.Warn("Cannot migrate the replica list of an earlier version", "error", err)
+	}
+}
+
+// Former are the replicas that the server had when it ended.
+func (r *Primary) Former() (names []string) {
+	r.migrateList()
+	f, err := r.mgr.data.Files.Open(r.mgr.data.OwnFile(ReplicasFile), os.O_RDONLY, 0)
+	if err != nil {
+		return nil
+	}
+	defer f.Close()
+	b := make([]byte, 64<<10)
+	n, _ := f.ReadAt(b, 0)
+	return strings.Fields(string(b[:n]))
+}
+
+// recoverFromReplicas gets the data back if there is none, and nothing on the disk says that there should be none. Nobody is served meanwhile.
+func (mgr *Manager) recoverFromReplicas() {
+	if mgr.Origin.Known() || mgr.HasKeys() || mgr.settings.Bool("replica-accept-empty") {
+		return
+	}
+	names := mgr.Primary.Former()
+	if len(names) == 0 {
+		return
+	}
+	mgr.log.Warn("This server has no data but had replicas when it stopped: recovering the data from them", "replicas", strings.Join(names, " "), "for at most", recoveryTimeout.String())
+	for end := time.Now().Add(recoveryTimeout); len(names) > 0 && time.Now().Before(end) && !mgr.data.Closing(); time.Sleep(recoveryProbeTimeout / 4) {
+		name := mgr.mostAdvanced(names)
+		if name == "" {
+			continue
+		}
+		err := mgr.recoverFrom(name)
+		if err == nil {
+			mgr.log.Info("Data recovered from a replica", "from", name, "offset", mgr.Changes.End())
+			return
+		}
+		mgr.log.Warn("Cannot recover the data from a replica", "replica", name, "error", err)
+		if errors.Is(err, psync.ErrLater) { // redis-server gives none while it has no primary itself
+			names = slices.DeleteFunc(names, func(n string) bool { return n == name })
+		}
+	}
+	mgr.log.Error("No replica returned the data: this server starts empty, and replicas that sync from it will be emptied too")
+	mgr.Primary.removeList() // the next start need not wait again
+}
+
+// mostAdvanced is the replica that has most of the stream, "" if none answers.
+func (mgr *Manager) mostAdvanced(names []string) (best string) {
+	most := uint64(0)
+	for _, name := range names {
+		l := mgr.linkTo(name)
+		ctx, cancel := context.WithTimeout(context.Background(), recoveryProbeTimeout)
+		conn, err := l.connect(ctx)
+		cancel()
+		if err != nil {
+			continue
+		}
+		c := psync.New(conn, func() time.Duration { return recoveryProbeTimeout })
+		if at, err := c.Offset(&psync.Hello{User: mgr.settings.Get("masteruser"), Password: mgr.settings.Get("masterauth"), Alternate: mgr.settings.Get("masterauth-alternate")}); err == nil && at > most {
+			best, most = name, at
+		}
+		_ = c.Close()
+	}
+	return best
+}
+
+func (mgr *Manager) linkTo(name string) *primaryLink {
+	host, digits, _ := net.SplitHostPort(name)
+	port, _ := strconv.Atoi(digits)
+	return &primaryLink{mgr: mgr, host: host, port: port, restore: true}
+}
+
+// recoverFrom follows a replica until all its data is here, and is the primary again, of a history that the others know.
+func (mgr *Manager) recoverFrom(name string) error {
+	l, done := mgr.linkTo(name), make(chan error, 1)
+	l.outcome = func(err error) { done <- err }
+	if err := mgr.Replica.follow(l, true); err != nil {
+		return err
+	}
+	defer func() {
+		if err := mgr.Replica.Promote(); err != nil {
+			mgr.log.Error("Cannot restore this server's primary role", "error", err)
+		}
+	}()
+	return <-done
+}

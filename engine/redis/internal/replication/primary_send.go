@@ -1,0 +1,97 @@
+// Sending a snapshot to a client that asks for the data and nothing else, as redis-cli --rdb does.
+
+package replication
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"io"
+	"time"
+
+	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/snapshot"
+	"github.com/cachesrv/cachesrv/engine/redis/persistence"
+)
+
+const SendAhead = 1 << 20 // bytes of the stream that wait for a replica before it is sent no more
+
+// Bulk sends what is long to a client, that long waits for one that takes nothing, and ends with the engine.
+func (mgr *Manager) Bulk(conn *engine.Conn) *engine.Bulk {
+	return conn.Bulk(mgr.Timeout(), mgr.data.Stopping())
+}
+
+// sendSnapshot has a snapshot sent to the client in the background. From now on it is not listened to.
+func (c Request) sendSnapshot() error {
+	c.Conn.SetClass(engine.Replica)
+	c.Conn.SetIdleExempt(true)
+	c.client().StopReading()
+	mgr, conn, of := c.mgr, c.Conn, c.handshake
+	if !mgr.data.StartLowPriority("snapshot to a client", func() { mgr.send(conn, of) }) {
+		return engine.ErrStopped
+	}
+	return nil
+}
+
+func (mgr *Manager) send(conn *engine.Conn, of Handshake) {
+	beat := time.Duration(mgr.settings.Int("repl-ping-replica-period")) * time.Second
+	if err := mgr.AwaitSending(persistence.SendJob, conn, beat); err != nil {
+		conn.Kill(err.Error())
+		return
+	}
+	err := engine.Catch("snapshot to a client", mgr.log, func() error { return mgr.sendNow(conn, of) })
+	mgr.data.Finish()
+	if err != nil {
+		mgr.log.Warn("Cannot send a snapshot to a client", "client", command.Addr(conn.Remote()), "error", err)
+		conn.Kill(err.Error())
+		return
+	}
+	mgr.log.Info("Sent a snapshot to a client", "client", command.Addr(conn.Remote()))
+	conn.Post(func(*engine.Worker) { conn.Close("the requested snapshot was sent") })
+}
+
+// AwaitSending waits for its turn. The client is shown meanwhile that somebody is there.
+func (mgr *Manager) AwaitSending(job persistence.Job, conn *engine.Conn, beat time.Duration) error {
+	for {
+		ctx, cancel := context.WithTimeout(context.Background(), beat)
+		err := mgr.data.Await(ctx, job)
+		cancel()
+		switch {
+		case err == nil || err == engine.ErrStopped:
+			return err
+		case !conn.Push([]byte("\n")):
+			return engine.ErrGone
+		}
+	}
+}
+
+// sendNow sends the data between two marks that nobody can guess, or, to those who know only lengths, from a file.
+func (mgr *Manager) sendNow(conn *engine.Conn, of Handshake) error {
+	to := mgr.Bulk(conn)
+	defer to.Close()
+	if !of.eofMark {
+		return mgr.sendViaFile(func(f io.Writer) error { return mgr.writeFor(of, f) }, to)
+	}
+	raw := make([]byte, 20)
+	if _, err := rand.Read(raw); err != nil {
+		return err
+	}
+	mark := hex.EncodeToString(raw)
+	if _, err := to.Write([]byte("$EOF:" + mark + "\r\n")); err != nil {
+		return err
+	}
+	if err := mgr.writeFor(of, to); err != nil {
+		return err
+	}
+	_, err := to.Write([]byte(mark))
+	return err
+}
+
+// writeFor writes the snapshot that a client wants.
+func (mgr *Manager) writeFor(of Handshake, to io.Writer) error {
+	if !of.filtered {
+		return mgr.snapshots.Write(context.Background(), to, snapshot.Options{Format: mgr.dialectOf(of, 0).format()}, nil)
+	}
+	return mgr.snapshots.WriteFiltered(to, of.functions)
+}

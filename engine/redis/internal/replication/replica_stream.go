@@ -1,0 +1,129 @@
+// The primary's stream: read, applied to the data, and handed to the change log byte for byte.
+
+package replication
+
+import (
+	"errors"
+	"strconv"
+	"time"
+
+	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/changelog"
+	"github.com/cachesrv/cachesrv/engine/psync"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+)
+
+// ReadSize is how much of the stream is applied in one step, unless a command is longer.
+const ReadSize = 64 << 10
+
+// stream applies what the primary sends, byte for byte, until the link ends.
+func (l *primaryLink) stream(conn *psync.Conn) error {
+	pos, db := l.mgr.Changes.Position()
+	s := Streamer{l: l, pos: pos, Buf: make([]byte, 0, ReadSize)}
+	idle := func(from, to int64) { s.gaps = append(s.gaps, changelog.Gap{From: uint64(from), To: uint64(to)}) }
+	s.to = l.mgr.host.NewStreamApplier(int64(pos), l.valkey, s.seen, idle)
+	if db >= 0 {
+		s.to.Select(db)
+	}
+	l.ran.Store(s.to.From(conn.RemoteAddr()))
+	l.read.Store(pos)
+	if err := l.sendAck(conn); err != nil { // before anybody sees the link up: for the primary the replica is online from then on
+		return err
+	}
+	l.enter(stageConnected)
+	done := make(chan struct{})
+	defer close(done)
+	engine.Go("acknowledging to the primary", l.mgr.log, func() { l.acknowledge(conn, done) })
+	for {
+		n, err := conn.Read(s.Room())
+		if n > 0 {
+			s.Buf = s.Buf[:len(s.Buf)+n]
+			l.read.Add(uint64(n))
+			if wrong := s.apply(); wrong != nil {
+				return wrong
+			}
+			if l.tries = 0; l.ackWanted {
+				l.ackWanted = false
+				err = errors.Join(err, l.sendAck(conn))
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// acknowledge tells the primary once a second how far the data is.
+func (l *primaryLink) acknowledge(conn *psync.Conn, done <-chan struct{}) {
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	for err := error(nil); err == nil; err = l.sendAck(conn) {
+		select {
+		case <-tick.C:
+		case <-done:
+			return
+		}
+	}
+	_ = conn.Close()
+}
+
+func (l *primaryLink) sendAck(conn *psync.Conn) error {
+	words := []string{"REPLCONF", "ACK", strconv.FormatUint(l.mgr.Changes.End(), 10)}
+	if file := l.mgr.data.Log(); file != nil {
+		words = append(words, "FACK", strconv.FormatUint(file.Synced(), 10))
+	}
+	_, err := conn.Write(changelog.AppendText(nil, words...))
+	return err
+}
+
+// Streamer brings the bytes of the stream to the data and to the change log. buf begins at pos: it keeps what is not done, also of a transaction that is not whole.
+type Streamer struct {
+	l    *primaryLink
+	to   Applier
+	pos  uint64
+	Buf  []byte
+	fed  int // bytes of buf that the applier has
+	last int // bytes that were applied last
+	gaps []changelog.Gap
+}
+
+// Room is where the next bytes go.
+func (s *Streamer) Room() []byte {
+	switch n := len(s.Buf); {
+	case n == 0 && changelog.Oversized(cap(s.Buf), s.last):
+		s.Buf = make([]byte, 0, ReadSize)
+	case n == cap(s.Buf):
+		s.Buf = append(make([]byte, 0, 2*n), s.Buf...)
+	}
+	return s.Buf[len(s.Buf):cap(s.Buf)]
+}
+
+// apply does what is whole.
+func (s *Streamer) apply() error {
+	l := s.l
+	l.f.Step.Lock()
+	defer l.f.Step.Unlock()
+	if l.over() {
+		return ErrSuperseded
+	}
+	taken, err := s.to.Feed(s.Buf[s.fed:], int64(s.pos)+int64(s.fed))
+	s.fed += taken
+	if done := int(uint64(s.to.Outcome().Applied) - s.pos); done > 0 {
+		l.mgr.Changes.Raw(s.Buf[:done], s.to.Database(), s.gaps)
+		s.gaps = s.gaps[:0]
+		s.pos += uint64(done)
+		s.fed, s.last = s.fed-done, done
+		s.Buf = s.Buf[:copy(s.Buf, s.Buf[done:])]
+	}
+	if err != nil && !errors.Is(err, engine.ErrStopped) {
+		return l.diverge(err)
+	}
+	return err
+}
+
+// seen is told of commands that are not about data.
+func (s *Streamer) seen(words [][]byte) {
+	if len(words) > 1 && command.EqualFold(words[0], "replconf") && command.EqualFold(words[1], "getack") {
+		s.l.ackWanted = true
+	}
+}

@@ -1,0 +1,126 @@
+// The auxiliary records of families: state that belongs to no key, in snapshots and in the memory file.
+
+package snapshot
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/binary"
+
+	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/core/pack"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/rdb"
+)
+
+// auxRecord is a family's state at one moment.
+type auxRecord struct {
+	module    rdb.ModuleType
+	afterKeys bool
+	write     func(*rdb.Writer)
+}
+
+// captureAux returns the records of the families that have something to save.
+func (mgr *Manager) captureAux() (records []auxRecord) {
+	for aux := range mgr.table.EachAux {
+		if write, version := aux.Save(mgr.shared); write != nil {
+			records = append(records, auxRecord{rdb.ModuleType{Name: aux.Module, Version: version}, aux.AfterKeys, write})
+		}
+	}
+	return records
+}
+
+// writeAux writes the records that stand before the keys, or those that stand after them.
+func writeAux(w *rdb.FileWriter, records []auxRecord, afterKeys bool) {
+	for _, r := range records {
+		if r.afterKeys == afterKeys {
+			w.BeginModuleAux(r.module, afterKeys)
+			r.write(&w.Writer)
+			w.EndModule()
+		}
+	}
+}
+
+// AuxLoader collects the records of one file. Nothing changes before install, so a failed load leaves the state alone.
+type AuxLoader struct {
+	table    *command.Table
+	server   *command.Server // nil if the file is only checked
+	installs []func(*core.Tx)
+}
+
+func (mgr *Manager) AuxLoader() *AuxLoader { return &AuxLoader{table: mgr.table, server: mgr.shared} }
+
+// Read is the ModuleAux of an rdb.FileReader.
+func (l *AuxLoader) Read(f *rdb.Reader) error {
+	for aux := range l.table.EachAux {
+		if aux.Module != f.Module.Name {
+			continue
+		}
+		install, err := aux.Load(l.server, f)
+		if err == nil {
+			err = f.Finish()
+		}
+		if err == nil {
+			l.installs = append(l.installs, install)
+		}
+		return err
+	}
+	return rdb.ErrUnsupported
+}
+
+// Install applies the records. tx holds the store exclusively.
+func (l *AuxLoader) Install(tx *core.Tx) {
+	for _, install := range l.installs {
+		install(tx)
+	}
+}
+
+// EnterAndInstall is install for a caller that is not in the store.
+func (l *AuxLoader) EnterAndInstall() {
+	if len(l.installs) == 0 {
+		return
+	}
+	tx := l.server.Store.NewTx()
+	tx.Enter()
+	defer tx.Leave()
+	tx.Exclusive(func() { l.Install(tx) })
+}
+
+// ClearAux drops the families' state along with the dataset. tx holds the store exclusively.
+func (mgr *Manager) ClearAux(tx *core.Tx) {
+	for aux := range mgr.table.EachAux {
+		aux.Clear(mgr.shared, tx)
+	}
+}
+
+// auxMark begins the records in the memo of a memory file: an RDB file without keys, in base64.
+const auxMark = "\r\n#AUX:"
+
+// AuxMemo is the part of the memo that holds the records. It is empty if there are none.
+func (mgr *Manager) AuxMemo() []byte {
+	records := mgr.captureAux()
+	if len(records) == 0 {
+		return nil
+	}
+	var w rdb.FileWriter
+	w.Header(rdb.Version)
+	writeAux(&w, records, false)
+	writeAux(&w, records, true)
+	w.End()
+	file := binary.LittleEndian.AppendUint64(w.Out, pack.CRC64(0, w.Out))
+	return base64.StdEncoding.AppendEncode([]byte(auxMark), file)
+}
+
+// CutMemo reads the records at the end of a memo, and returns what precedes them.
+func (l *AuxLoader) CutMemo(memo []byte) (rest []byte, err error) {
+	at := bytes.LastIndex(memo, []byte(auxMark))
+	if at < 0 {
+		return memo, nil
+	}
+	file, invalid := base64.StdEncoding.AppendDecode(nil, memo[at+len(auxMark):])
+	if invalid == nil { // otherwise the mark is in the source of a function, and the binary footer of the libraries follows
+		_, err = rdb.Checker{ModuleAux: l.Read}.Check(bytes.NewReader(file))
+		memo = memo[:at]
+	}
+	return memo, err
+}
