@@ -647,7 +647,7 @@ func TestGateOfALog(t *testing.T) {
 	receive(t, "the Sync", entered)
 	other.expect("$1\r\n1\r\n", "get", "slow") // others may read what is not safe yet
 	pos := l.e.repl.Changes.End()
-	if v := (replication.ReplyGate{File: l.e.data.Log(), Group: &replication.Group{}}).Reach(pos); v != engine.Shut {
+	if v := (replication.ReplyGate{File: l.e.data.Log(), Group: &l.e.repl.Group}).Reach(pos); v != engine.Shut {
 		t.Errorf("verdict %d while the disk has not answered", v)
 	}
 	c.SetReadDeadline(time.Now().Add(20 * time.Millisecond))
@@ -657,7 +657,7 @@ func TestGateOfALog(t *testing.T) {
 	c.SetReadDeadline(time.Now().Add(longestWait))
 	open()
 	c.expect("+OK\r\n")
-	if v := (replication.ReplyGate{File: l.e.data.Log(), Group: &replication.Group{}}).Reach(pos); v != engine.Open {
+	if v := (replication.ReplyGate{File: l.e.data.Log(), Group: &l.e.repl.Group}).Reach(pos); v != engine.Open {
 		t.Errorf("verdict %d when it is safe", v)
 	}
 	bad := faults.BadSync("*.incr.aof")
