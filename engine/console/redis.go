@@ -203,6 +203,9 @@ func (s *redisServer) read(db int, key string) (item, error) {
 	if it.Type == jsonType {
 		return s.readJSON(it)
 	}
+	if view, ok := sketchViews[it.Type]; ok {
+		return s.readSketch(key, it, view)
+	}
 	how, known := contents[it.Type]
 	if !known {
 		return it, nil

@@ -3,6 +3,7 @@
 package redis
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 
@@ -48,7 +49,13 @@ func TestACL(t *testing.T) {
 
 func TestACLCat(t *testing.T) {
 	c := newRig(t, core.Options{}).client()
-	if reply := c.do("acl", "cat"); !strings.HasPrefix(reply, "*21\r\n"+bulk("keyspace")+bulk("read")) || !strings.HasSuffix(reply, bulk("transaction")+bulk("scripting")) {
+	count, last := 21, bulk("transaction")+bulk("scripting")
+	for _, family := range families() {
+		if family.Category != "" {
+			count, last = count+1, last+bulk(family.Category)
+		}
+	}
+	if reply := c.do("acl", "cat"); !strings.HasPrefix(reply, "*"+strconv.Itoa(count)+"\r\n"+bulk("keyspace")+bulk("read")) || !strings.HasSuffix(reply, last) {
 		t.Errorf("%q", reply)
 	}
 	if reply := c.do("acl", "cat", "Admin"); !strings.Contains(reply, bulk("config|set")) || strings.Contains(reply, bulk("get")) || strings.Contains(reply, bulk("config")) {

@@ -184,7 +184,7 @@ var changes = withFamilyChanges(map[string]string{
 var quietChanges = map[string]string{
 	"xack": "groups", "xclaim": "groups", "xautoclaim": "groups", "xreadgroup": "groups", "xnack": "groups", "xcfgset": "the entries stay", "xidmprecord": "the entries stay", "xsetid": "the entries stay",
 	"xgroup|setid": "groups", "xgroup|destroy": "groups", "xgroup|createconsumer": "groups", "xgroup|delconsumer": "groups",
-	"pfdebug": "the same set in another form", "restore": "needs a payload: its own test", "restore-asking": "as restore",
+	"pfdebug": "the same set in another form", "restore": "needs a payload: its own test", "restore-asking": "as restore", "bf.load": "as restore",
 	"migrate": "needs another server", "cluster|flushslot": "needs a cluster: its own test", "eval": "its commands tell", "evalsha": "its commands tell", "fcall": "its commands tell",
 	"function|delete": "no data", "function|flush": "no data", "function|load": "no data", "function|restore": "no data",
 }

@@ -12,6 +12,9 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/migrate"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/bitmaps"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/bloom"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/cms"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/cuckoo"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/generic"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/geos"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/hashes"
@@ -21,6 +24,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/sets"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/streams"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/strs"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/tdigest"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/topk"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/zsets"
 )
 
@@ -39,6 +44,11 @@ func families() []command.Family {
 		bitmaps.Family(),
 		hyperloglog.Family(),
 		json.Family(),
+		bloom.Family(),
+		cuckoo.Family(),
+		cms.Family(),
+		topk.Family(),
+		tdigest.Family(),
 	}
 }
 

@@ -73,6 +73,13 @@ var clientCommands = strings.Fields(`
 	append decr decrby delex delifeq digest get getdel getex getrange getset incr incrby incrbyfloat increx lcs mget
 	mset msetex msetnx psetex set setex setnx setrange strlen substr
 
+	bf.add bf.card bf.debug bf.exists bf.info bf.insert bf.load bf.loadchunk bf.madd bf.mexists bf.reserve bf.scandump
+	cf.add cf.addnx cf.compact cf.count cf.debug cf.del cf.exists cf.info cf.insert cf.insertnx cf.loadchunk cf.mexists
+	cf.reserve cf.scandump cms.incrby cms.info cms.initbydim cms.initbyprob cms.merge cms.query tdigest.add
+	tdigest.byrank tdigest.byrevrank tdigest.cdf tdigest.create tdigest.info tdigest.max tdigest.merge tdigest.min
+	tdigest.quantile tdigest.rank tdigest.reset tdigest.revrank tdigest.trimmed_mean topk.add topk.count topk.incrby
+	topk.info topk.list topk.query topk.reserve
+
 	discard exec multi unwatch watch
 `)
 

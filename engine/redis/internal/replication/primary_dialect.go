@@ -27,11 +27,13 @@ const (
 	featureNack
 	featureValkey9
 	featureJSON
+	featureBloom
+	featureSketches // Redis has them in the same module as Bloom filters; Valkey has none
 
-	allFeatures = featureJSON<<1 - 1
+	allFeatures = featureSketches<<1 - 1
 
 	// moduleFeatures depend on a module, which no handshake reveals.
-	moduleFeatures = featureJSON
+	moduleFeatures = featureJSON | featureBloom | featureSketches
 )
 
 // needs names the oldest servers that have one feature.
@@ -53,6 +55,10 @@ func (f features) needs() string {
 		return "Redis 8.8 with repl-rdb-channel on"
 	case featureJSON:
 		return "a JSON module"
+	case featureBloom:
+		return "a Bloom filter module"
+	case featureSketches:
+		return "Redis with its bf module"
 	}
 	return "Valkey 9"
 }

@@ -141,8 +141,13 @@ func CommandFeature(name []byte) features {
 	case "DELIFEQ":
 		return featureValkey9
 	}
-	if bytes.HasPrefix(name, []byte("JSON.")) {
+	switch prefix, _, _ := bytes.Cut(name, []byte(".")); string(prefix) {
+	case "JSON":
 		return featureJSON
+	case "BF":
+		return featureBloom
+	case "CF", "CMS", "TOPK", "TDIGEST":
+		return featureSketches
 	}
 	return 0
 }
