@@ -134,11 +134,11 @@ func TestACLLog(t *testing.T) {
 func TestACLCategories(t *testing.T) {
 	a, b := bothServers(t)
 	cats, theirCats := a.Do("acl", "cat"), b.Do("acl", "cat")
-	if cats.Raw != theirCats.Raw {
+	if !slices.Equal(cats.Strings(), slices.Concat(theirCats.Strings(), moduleCategories)) {
 		t.Errorf("%v, theirs %v", cats, theirCats)
 	}
 	ours, theirs := entries(a.Do("COMMAND")), entries(b.Do("COMMAND"))
-	for _, cat := range cats.Strings() {
+	for _, cat := range theirCats.Strings() {
 		mine, yours := a.Do("acl", "cat", cat).Strings(), b.Do("acl", "cat", cat).Strings()
 		common := func(list []string) []string {
 			list = slices.DeleteFunc(list, func(name string) bool {
@@ -251,7 +251,7 @@ func doAll(c *harness.Conn, lines [][]string) []harness.Reply {
 func TestACLRandomRules(t *testing.T) {
 	a, b := bothServers(t)
 	s := newSource(harness.Seed(t))
-	m := &ruleMaker{s: s, categories: a.Do("acl", "cat").Strings()}
+	m := &ruleMaker{s: s, categories: b.Do("acl", "cat").Strings()}
 	theirs := entries(b.Do("COMMAND"))
 	for _, name := range slices.Sorted(maps.Keys(entries(a.Do("COMMAND")))) {
 		if _, there := theirs[name]; there {

@@ -19,6 +19,7 @@ var commandDifferences = []commandDifference{
 	{`^waitaof$`, "came with 7.2"},
 	{`^(delifeq|msetex|clusterscan|cluster\|(slot-stats|flushslot)|commandlog|commandlog\|\w+|client\|capa|client\|import-source|script\|show)$`, "came with valkey"},
 	{`^(delex|digest|increx|xdelex|xackdel|xcfgset|xidmprecord|xnack)$`, "came with 8.2 to 8.8"},
+	{`^(json|bf|cf|cms|topk|tdigest)\.[a-z_|]+$`, "modules of Redis 8"},
 	{`^(b[lr]pop|blmove|brpoplpush|bzpopmin|bzpopmax|wait)\.flags`, "7.2 lets scripts call them"},
 	{`^cluster\|(migrateslots|getslotmigrations|cancelslotmigrations|syncslots)`, "moves of slots are those of valkey 9"},
 	{`^cluster\|replicate\.arity`, "valkey 9 has NO ONE"},
@@ -29,6 +30,9 @@ var commandDifferences = []commandDifference{
 	{`\.docs\.(summary|complexity)$`, "the texts are in our own words"},
 	{`\.docs\.(history|arguments)`, "7.2 adds entries and display texts"},
 }
+
+// moduleCategories are the ACL categories that follow those of Redis 7.0.
+var moduleCategories = []string{"json", "bloom", "cuckoo", "cms", "topk", "tdigest"}
 
 // requiredCommands is what the first part promises; COMMAND must list every one.
 var requiredCommands = []string{
