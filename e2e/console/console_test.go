@@ -113,6 +113,7 @@ func testRedis(b *browser) {
 		b.Errorf("asked %q; the key is there: %v", b.asked, c.Do("exists", "bin:\x00\xff\"'"))
 	}
 
+	c.Do("del", "seen", "trending", "latency") // the list of the largest keys has ten places
 	b.open(at + "top")
 	b.sees("Memory by prefix", "Largest keys", "Hot keys", "Memory by type", "user:1:name", evil)
 
