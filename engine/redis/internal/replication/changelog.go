@@ -1,4 +1,4 @@
-// The engine's use of the change log: when it records, and which replies wait for its readers.
+// The engine's use of the change log: when it records changes, and for which readers.
 
 package replication
 
@@ -11,20 +11,20 @@ import (
 	"github.com/cachesrv/cachesrv/engine/changelog"
 )
 
-// ChangeLog records changes while there is a reader; without one a change costs one branch. On a replica it holds the stream of the primary and
-// nothing else.
+// ChangeLog records changes while it has a reader; without one, a change costs one branch. On a replica it holds only
+// the primary's replication stream.
 type ChangeLog struct {
 	*changelog.Log
 	mgr *Manager
 
-	mu      sync.Mutex // guards what follows; held while the store is taken exclusively
+	mu      sync.Mutex // guards the fields below; held while the store is locked exclusively
 	readers int
-	foreign bool // this is a replica
+	foreign bool // this server is a replica
 
-	complete atomic.Bool // the log gets all changes: foreign, or somebody reads it
+	complete atomic.Bool // the log receives every change: it is foreign or has a reader
 }
 
-// maxSpill is how many bytes of changes go to the disk for slow readers if there is no append-only file.
+// maxSpill limits the bytes of changes that are spilled to disk for slow readers when there is no append-only file.
 const maxSpill = 1 << 30
 
 func (c *ChangeLog) init(mgr *Manager) {
@@ -36,12 +36,12 @@ func (c *ChangeLog) init(mgr *Manager) {
 	})
 }
 
-// SetFiles sets where these bytes are written.
+// SetFiles sets the file system to which changes are spilled.
 func (c *ChangeLog) SetFiles(files vfs.FS) {
 	c.SetSpill(files, func() string { return c.mgr.settings.Get("dir") }, maxSpill, func(name string, run func()) { engine.Go(name, c.mgr.log, run) })
 }
 
-// AddReader starts recording for one more reader, which has to be registered before. The caller must not be in the store.
+// AddReader starts recording for one more reader, which must already be registered. The caller must not hold the store.
 func (c *ChangeLog) AddReader() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -51,7 +51,7 @@ func (c *ChangeLog) AddReader() {
 	c.complete.Store(true)
 }
 
-// RemoveReader is called when a reader has ended. After the last one, changes are not recorded, so a new history begins.
+// RemoveReader is called when a reader has closed. Recording stops after the last one, so a new history begins.
 func (c *ChangeLog) RemoveReader() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -62,7 +62,8 @@ func (c *ChangeLog) RemoveReader() {
 	}
 }
 
-// setForeign begins (true) or ends the time in which the log has the stream of a primary. whole tells whether it had all changes before. The store must not be held.
+// setForeign switches the log to (true) or from holding a primary's stream. whole reports whether the log had every
+// change until now. The caller must not hold the store.
 func (c *ChangeLog) setForeign(primary bool) (whole bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -77,10 +78,11 @@ func (c *ChangeLog) setForeign(primary bool) (whole bool) {
 	return whole
 }
 
-// isComplete tells whether the log gets all changes: then its history is worth being kept. It may be asked with the store held.
+// isComplete reports whether the log receives every change, which makes its history worth preserving. It may be called
+// with the store held.
 func (c *ChangeLog) isComplete() bool { return c.complete.Load() }
 
-// Unjournaled runs f, which changes data that readers have already. The store must not be held.
+// Unjournaled runs f without recording its changes, which readers already have. The caller must not hold the store.
 func (c *ChangeLog) Unjournaled(f func() error) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -91,7 +93,8 @@ func (c *ChangeLog) Unjournaled(f func() error) error {
 	return f()
 }
 
-// Say is the log's, but not while the group may have another primary: a server that has stood still would have more than that one, and need all data again.
+// Say appends a control command to the log, unless the group may have another primary: a server that has stalled would
+// get ahead of the new primary and need a full sync.
 func (c *ChangeLog) Say(words ...[]byte) bool {
 	return !c.mgr.Group.Unleased(c.mgr.alert.Load()) && c.Log.Say(words...)
 }

@@ -1,4 +1,4 @@
-// FAILOVER: this server hands its role to one of its replicas.
+// FAILOVER: a planned transfer of the primary role to a replica.
 
 package replication
 
@@ -11,14 +11,15 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-// failoverState is a FAILOVER under way. Clients that want to write wait until it is over: then they are told that they write to a replica.
+// failoverState tracks a FAILOVER in progress. Writes block until it ends, and are then rejected as writes to a
+// replica.
 type failoverState struct {
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	phase int
-	abort chan string // why it is given up
+	abort chan string // receives the reason for an abort
 }
 
-// The phases of a handover, as INFO names them.
+// The phases of a failover, as INFO reports them.
 const (
 	failoverNone = iota
 	failoverWaiting
@@ -27,17 +28,17 @@ const (
 
 var failoverNames = [...]string{"no-failover", "waiting-for-sync", "failover-in-progress"}
 
-// failoverOptions is what FAILOVER was told.
+// failoverOptions holds the arguments of FAILOVER.
 type failoverOptions struct {
-	named   bool // the replica is, by host and port
+	named   bool // TO host port was given
 	host    string
 	port    int64
-	target  *ReplicaLink // nil: whoever has everything first
+	target  *ReplicaLink // nil: the first replica that catches up
 	timeout time.Duration
 	force   bool
 }
 
-// read takes the options in any order, each once.
+// read parses the options, which may appear in any order, each at most once.
 func (w *failoverOptions) read(args [][]byte) error {
 	s := command.Scanner{Args: args}
 	for s.More() {
@@ -65,7 +66,7 @@ func (h *failoverState) state() string {
 	return failoverNames[h.phase]
 }
 
-// InProgress tells that a handover is under way.
+// InProgress reports whether a failover is in progress.
 func (h *failoverState) InProgress() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -144,7 +145,7 @@ func (h *failoverState) end() {
 	h.phase = failoverNone
 }
 
-// cancel ends a handover; false: there is none.
+// cancel aborts the failover. It returns false if none is in progress.
 func (h *failoverState) cancel(why string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -158,7 +159,7 @@ func (h *failoverState) cancel(why string) bool {
 	return true
 }
 
-// runFailover holds writes back, waits until a replica has everything, and follows it.
+// runFailover pauses writes, waits until a replica has caught up, and makes this server its replica.
 func (mgr *Manager) runFailover(w failoverOptions) {
 	h := &mgr.Primary.Failover
 	defer h.end()
@@ -203,10 +204,11 @@ func (w failoverOptions) targetName() string {
 	return w.target.name()
 }
 
-// catchUpPoll is how often the replicas are looked at; they acknowledge at once when they are asked.
+// catchUpPoll is the interval at which replica offsets are polled. Replicas acknowledge immediately on request.
 const catchUpPoll = 10 * time.Millisecond
 
-// SendFinalGetAck ends the stream with the question what the replicas have: nothing is written, and who takes over must have all of it. It goes on when Hush allows that again.
+// SendFinalGetAck ends the stream with REPLCONF GETACK and returns the final offset, which the failover target must
+// reach. Writes are paused. The stream resumes when the caller lifts the Hush.
 func (mgr *Manager) SendFinalGetAck() (end uint64) {
 	if mgr.Primary.Active.Load() {
 		mgr.Changes.Say([]byte("REPLCONF"), []byte("GETACK"), []byte("*"))
@@ -215,8 +217,8 @@ func (mgr *Manager) SendFinalGetAck() (end uint64) {
 	return mgr.Changes.End()
 }
 
-// awaitCandidate waits for a replica that has everything. Nothing is written meanwhile, so the stream ends with the question. That has to be read as well: a replica that takes over
-// before would be behind this server.
+// awaitCandidate waits for a replica to catch up. Writes are paused, so the stream ends with the GETACK. The replica
+// must have read that too, or it would be behind this server after its promotion.
 func (mgr *Manager) awaitCandidate(w failoverOptions) (l *ReplicaLink, why string) {
 	answers := map[*ReplicaLink]int64{}
 	for _, l := range mgr.Primary.Online() {
@@ -224,7 +226,8 @@ func (mgr *Manager) awaitCandidate(w failoverOptions) (l *ReplicaLink, why strin
 	}
 	question := mgr.Changes.End()
 	end := mgr.SendFinalGetAck()
-	// redis-server answers with its offset before the question, as it may have said by itself a moment ago. The second time it is the answer.
+	// redis-server replies with its offset before the GETACK, which a periodic ACK may also have just reported. Only
+	// the second such ACK is known to be the reply.
 	has := func(l *ReplicaLink) bool {
 		before, known := answers[l]
 		return l.AckedOffset() >= end || known && l.AckedOffset() >= question && l.ackCount.Load() >= before+2
@@ -258,7 +261,8 @@ func (mgr *Manager) awaitCandidate(w failoverOptions) (l *ReplicaLink, why strin
 	}
 }
 
-// pauseWrites holds back everything that changes data, expiry included, or ends that. When it returns nobody is at it any more.
+// pauseWrites pauses or resumes all changes to the data, including expiry. After a pause, it returns once running
+// writes have finished.
 func (mgr *Manager) pauseWrites(on bool) {
 	if mgr.host.PauseWrites(on); !on {
 		return

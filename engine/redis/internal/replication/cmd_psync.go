@@ -1,4 +1,4 @@
-// PSYNC and SYNC: a client asks for all data and the stream of its changes.
+// PSYNC and SYNC: a client requests the dataset and the replication stream.
 
 package replication
 
@@ -11,12 +11,12 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
-// syncRequest is from where a replica wants the stream.
+// syncRequest is the position from which a replica requests the stream.
 type syncRequest struct {
-	id       string // of the history; "?": it has no data
-	next     int64  // number of the first byte that it wants, from 1
-	psync    bool   // it is told where it goes on
-	failover bool   // this server is to be the primary from now on
+	id       string // replication ID; "?" if the replica has no data
+	next     int64  // the first byte requested, counted from 1
+	psync    bool   // PSYNC, not SYNC: the reply includes the position
+	failover bool   // this server is to be promoted
 }
 
 // PSYNC replicationid offset [FAILOVER]
@@ -31,7 +31,7 @@ func cmdPSYNC(c Request) error {
 // SYNC
 func cmdSYNC(c Request) error { return c.startSync(syncRequest{id: "?"}) }
 
-// startSync makes the client a replica, unless it wants only the data.
+// startSync makes the client a replica, unless it requested only a snapshot.
 func (c Request) startSync(from syncRequest) error {
 	mgr := c.mgr
 	if c.Link != nil {
@@ -61,7 +61,7 @@ func (c Request) startSync(from syncRequest) error {
 	l := newReplicaLink(c)
 	l.negotiate()
 	c.Link = l
-	c.client().BecomeReplica() // whatever it says now, the stream is all that it gets
+	c.client().BecomeReplica() // from now on it receives only the stream, no replies
 	c.Conn.SetClass(engine.Replica)
 	c.Conn.SetIdleExempt(true)
 	if !mgr.data.Start("replica", func() { l.begin(from) }) {
@@ -70,7 +70,8 @@ func (c Request) startSync(from syncRequest) error {
 	return nil
 }
 
-// checkCanSync tells why the data cannot be copied now. Replicas ask again later. The data of a replica without a link is only for its primary, which asks for it when it has none.
+// checkCanSync returns an error if a sync cannot be served now; replicas retry later. A replica whose link is down
+// serves only its own primary, when that recovers lost data.
 func (mgr *Manager) checkCanSync(restore bool) error {
 	switch {
 	case mgr.Primary.Failover.InProgress():
@@ -81,7 +82,7 @@ func (mgr *Manager) checkCanSync(restore bool) error {
 	return nil
 }
 
-// begin has a replica go on where it was, or get all data.
+// begin starts a partial resync or a full sync.
 func (l *ReplicaLink) begin(from syncRequest) {
 	l.psync = from.psync
 	if err := l.mgr.Primary.admit(l, from); err != nil {
@@ -90,7 +91,8 @@ func (l *ReplicaLink) begin(from syncRequest) {
 	}
 }
 
-// awaitOffset waits for the end of the stream that the primary has sent before it asked this replica to take over. false: it does not come.
+// awaitOffset waits for the rest of the stream that the primary sent before PSYNC FAILOVER. It returns false on timeout
+// or shutdown.
 func (mgr *Manager) awaitOffset(pos uint64) bool {
 	for end := time.Now().Add(time.Second); mgr.Changes.End() < pos; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) || mgr.data.Closing() {
@@ -100,7 +102,7 @@ func (mgr *Manager) awaitOffset(pos uint64) bool {
 	return true
 }
 
-// admit takes a replica in.
+// admit registers a replica, and either resumes its stream or queues a full sync.
 func (r *Primary) admit(l *ReplicaLink, from syncRequest) error {
 	mgr := r.mgr
 	if from.failover {
@@ -127,7 +129,7 @@ func (r *Primary) admit(l *ReplicaLink, from syncRequest) error {
 	}
 	history := mgr.Changes.History()
 	if from.next > 0 && known && !l.note.cut && history.Has(from.id, uint64(from.next-1)) && l.follow(uint64(from.next-1)) == nil {
-		l.Phase.Store(PhaseOnline) // or it would be taken for one that waits for a full sync
+		l.Phase.Store(PhaseOnline) // otherwise it would count as waiting for a full sync
 		if !r.Add(l) {
 			return engine.ErrGone
 		}

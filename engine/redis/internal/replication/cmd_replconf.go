@@ -1,4 +1,4 @@
-// REPLCONF: what a client that wants the data, or the stream of changes, says of itself.
+// REPLCONF: the options and capabilities that a client announces for a sync.
 
 package replication
 
@@ -11,23 +11,23 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
-// Handshake is what a client said with REPLCONF before it asked for the data.
+// Handshake is what a client announced with REPLCONF before it requested a sync.
 type Handshake struct {
-	Port    int    // on which it listens itself
-	address string // under which others are to reach it, "" for that of its connection
+	Port    int    // its listening port
+	address string // its announced address; "" for that of the connection
 
-	eofMark bool // it takes data whose length is not known before
-	psync2  bool // it is told the id of the stream when it goes on
-	timed   bool // it takes hashes with fields that expire
-	valkey  bool // as Valkey 9 writes them
+	eofMark bool // accepts a snapshot of unknown length, delimited by an EOF mark
+	psync2  bool // accepts a replication ID in +CONTINUE
+	timed   bool // supports hash field expiration
+	valkey  bool // supports it in the format of Valkey 9
 
-	versioned bool // it has announced a version, as Valkey does from 8.0 on
-	redis8    bool // it has announced a capability that came with Redis 8.0
+	versioned bool // announced a version, as Valkey does since 8.0
+	redis8    bool // announced a capability introduced in Redis 8.0
 
-	restore bool // it is this server's own primary, which has lost its data
+	restore bool // it is this server's own primary, recovering lost data
 
-	rdbOnly             bool // it wants the data, and no changes
-	filtered, functions bool // it wants only parts of the data: functions, or nothing at all
+	rdbOnly             bool // requests a snapshot without the stream
+	filtered, functions bool // requests a filtered snapshot: functions only, or empty
 }
 
 // REPLCONF [option value …]
@@ -49,20 +49,20 @@ func cmdREPLCONF(c Request) error {
 				return command.Errorf("ERR REPLCONF ip-address provided by replica instance is too long: %d bytes", len(v))
 			}
 			c.handshake.address = string(v)
-		case command.EqualFold(name, "capa"): // servers say more than we know
+		case command.EqualFold(name, "capa"): // unknown capabilities are ignored
 			c.handshake.eofMark = c.handshake.eofMark || command.EqualFold(v, "eof")
 			c.handshake.psync2 = c.handshake.psync2 || command.EqualFold(v, "psync2")
 			c.handshake.timed = c.handshake.timed || command.EqualFold(v, "rdb12")
 			c.handshake.redis8 = c.handshake.redis8 || command.EqualFold(v, "rdb-channel-repl")
 			c.handshake.restore = c.handshake.restore || command.EqualFold(v, "restore")
-		case command.EqualFold(name, "version"): // only Valkey has come as far as 9; this server says so too, and what it can besides
+		case command.EqualFold(name, "version"): // 9 or later is Valkey, or cachesrv, which also announces rdb12
 			major, _, _ := strings.Cut(string(v), ".")
 			n, _ := strconv.Atoi(major)
 			c.handshake.valkey, c.handshake.versioned = n >= 9 && !c.handshake.timed, true
 		case command.EqualFold(name, "ack"):
 			return c.acknowledge(args)
 		case command.EqualFold(name, "getack"):
-			return nil // only in the stream, where it is for the replica
+			return nil // only meaningful in the stream from a primary
 		case command.EqualFold(name, "rdb-only"):
 			switch n, ok := resp.ParseInt(v); {
 			case !ok:
@@ -92,10 +92,10 @@ func cmdREPLCONF(c Request) error {
 	return nil
 }
 
-// maxAddressLength is how long an address in digits may be, the longest form of IPv6 included.
+// maxAddressLength is the maximum length of a numeric address, including the longest IPv6 form.
 const maxAddressLength = 45
 
-// acknowledge is REPLCONF ACK offset [FACK offset]. It is never answered, least of all to somebody who is no replica.
+// acknowledge handles REPLCONF ACK offset [FACK offset]. It never replies, even if the client is not a replica.
 func (c Request) acknowledge(args [][]byte) error {
 	if c.Link == nil {
 		return nil

@@ -34,12 +34,12 @@ func cmdREPLICAOF(c Request) error {
 	case mgr.Group.On:
 		return errGroupElects
 	}
-	if err := mgr.host.ScriptBusy(); err != nil { // the role changes when nobody is in the store, and nobody knows when that will be
+	if err := mgr.host.ScriptBusy(); err != nil { // a role change needs the store exclusively, and the script may hold it indefinitely
 		return err
 	}
-	// Who is about to follow another one, or nobody, still follows: that is waited for.
+	// A server that is switching primaries or being promoted still counts as a replica; the role change waits for that.
 	host, port, follows := mgr.Replica.PrimaryAddr()
-	changes := c.Multi != nil && len(c.Multi.After) > 0 // by the same transaction
+	changes := c.Multi != nil && len(c.Multi.After) > 0 // role changes queued by the same transaction
 	if command.EqualFold(c.Args[1], "no") && command.EqualFold(c.Args[2], "one") {
 		if follows || changes {
 			c.changeRole(promote)
@@ -63,7 +63,8 @@ func cmdREPLICAOF(c Request) error {
 	return nil
 }
 
-// changeRole runs f outside of the store, which has to be empty for that: at once, or behind the transaction that has keys locked.
+// changeRole runs f outside the store, which f needs exclusively: immediately, or after the transaction that holds key
+// locks.
 func (c Request) changeRole(f func() error) {
 	mgr := c.mgr
 	run := func() {

@@ -1,4 +1,4 @@
-// SENTINEL, as members of a group answer it: clients that find their primary by Sentinel find it by any member.
+// SENTINEL on the members of a group: Sentinel clients can discover the primary through any member.
 
 package replication
 
@@ -37,14 +37,14 @@ func SentinelCommands() []*command.Row {
 	}}}
 }
 
-// By the word MASTERDOWN clients know that they should ask another member, or later.
+// The MASTERDOWN prefix makes clients try another member or retry later.
 var (
 	errNoMaster  error = command.ReplyError("ERR No such master with that name")
 	errNoQuorum  error = command.ReplyError("MASTERDOWN This member cannot reach a quorum of its group")
 	errNoPrimary error = command.ReplyError("MASTERDOWN The group has no primary at the moment")
 )
 
-// groupState gives what the group has agreed on, if this member can know and is asked about its own group.
+// groupState returns the group's committed state. It fails if name is another group, or this member has no quorum.
 func (c Request) groupState(name string) (*group.State, *member.Member, error) {
 	g := &c.mgr.Group
 	if name != c.mgr.settings.Get("group") {
@@ -75,7 +75,7 @@ func cmdSENTINELgetMaster(c Request) error {
 	return nil
 }
 
-// fields writes names and values.
+// fields writes a map reply from alternating names and values.
 func (c Request) fields(list ...any) {
 	c.Mapping(len(list) / 2)
 	for _, f := range list {
@@ -83,7 +83,7 @@ func (c Request) fields(list ...any) {
 	}
 }
 
-// describeMaster writes what SENTINEL MASTER tells.
+// describeMaster writes the reply of SENTINEL MASTER.
 func (c Request) describeMaster(s *group.State) {
 	p, servers := s.Find(s.Primary), 0
 	flags := "master"
@@ -108,7 +108,8 @@ func cmdSENTINELmaster(c Request) error {
 	return err
 }
 
-// SENTINEL MASTERS. A member that cannot know says that the master is down: redis-py asks the next one then, but gives up when it gets an error.
+// SENTINEL MASTERS. A member without a quorum reports the master as down: redis-py then tries the next member, whereas
+// it gives up on an error.
 func cmdSENTINELmasters(c Request) error {
 	s, _, err := c.groupState(c.mgr.settings.Get("group"))
 	if errors.Is(err, errNoQuorum) {
@@ -210,7 +211,7 @@ func cmdSENTINELmyid(c Request) error {
 	return nil
 }
 
-// announce tells subscribers of another primary, as Sentinel does.
+// announce notifies subscribers of a new primary, as Sentinel does.
 func (g *Group) announce(a member.Agreement) {
 	_, s := a.Group("")
 	p := s.Find(s.Primary)

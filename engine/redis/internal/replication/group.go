@@ -1,4 +1,4 @@
-// membership: this server's part in a group, whose members choose the primary by themselves. It does what package group decides.
+// Group: this server's membership in a group with automatic failover. It applies the decisions of package group.
 
 package replication
 
@@ -16,22 +16,23 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-// Group is the zero value without a group. It is a member.Server.
+// Group implements member.Server. The zero value is a server without a group.
 type Group struct {
 	member.Membership
 	mgr         *Manager
 	On          bool
-	Leases      atomic.Bool // it takes writes only while a lease lasts
+	Leases      atomic.Bool // writes are accepted only under a valid lease
 	Arbiter     bool
-	ClockOrigin time.Duration // when the engine's clock began, on that of leases
+	ClockOrigin time.Duration // the start of the engine's clock, on the lease clock
 
-	// Until when a replica shows no data under synchronous replication, on the clock of leases: clients may have been told that it is the primary, by a member that has not heard of the next one.
+	// ReadsFencedUntil is the time, on the lease clock, until which a replica serves no reads under synchronous
+	// replication: a member that has not learned of the new primary may still direct clients here.
 	ReadsFencedUntil atomic.Int64
 
-	wasPrimary bool   // this server was the last primary that it heard of; as the next
-	announced  string // where the primary is that clients were last told of; the member's goroutine for roles has it
+	wasPrimary bool   // this server is the last primary it knows of; owned like announced
+	announced  string // the primary's address as last published; owned by the member's role goroutine
 
-	operator atomic.Pointer[engine.Conn] // waits for the reply to SENTINEL LEAVE or TAKEOVER, and is not sent away
+	operator atomic.Pointer[engine.Conn] // awaits the reply to SENTINEL LEAVE or TAKEOVER; is not disconnected
 
 	Durability *config.Value // replication-durability
 	Barrier    *barrier.Barrier
@@ -42,7 +43,7 @@ func (g *Group) init(mgr *Manager) error {
 	g.ClockOrigin, g.Durability = member.Clock(mgr.started), mgr.settings.Value("replication-durability")
 	g.Barrier = barrier.New(g)
 	if g.Leases.Store(g.On); g.On {
-		g.ReadsFencedUntil.Store(math.MaxInt64) // until the group has said whom it follows
+		g.ReadsFencedUntil.Store(math.MaxInt64) // until the group assigns a primary
 		mgr.settings.OnChange("replication-durability", func(string) { g.Barrier.Update() })
 	}
 	mgr.settings.OnChange("availability-zone", func(zone string) {
@@ -59,12 +60,12 @@ func (g *Group) init(mgr *Manager) error {
 	return nil
 }
 
-// Unleased tells that this server would be the primary if it had a lease.
+// Unleased reports whether this server is a primary without a valid lease.
 func (g *Group) Unleased(alert uint32) bool {
 	return g.Leases.Load() && alert&command.AlertReplica == 0 && !g.Leased()
 }
 
-// NotPrimary is what clients are told that come to a primary without a lease.
+// NotPrimary returns the error for clients of a primary without a lease.
 func (g *Group) NotPrimary() error {
 	if g.mgr.clustered() {
 		return command.ErrClusterDown
@@ -72,10 +73,10 @@ func (g *Group) NotPrimary() error {
 	return ErrNotPrimary
 }
 
-// soleMember tells that the group has no other member, who might come for the changes.
+// soleMember reports whether the group has no other member that could request the stream.
 func (g *Group) soleMember() bool { return len(g.State().Members) == 1 }
 
-// replicaCount counts those that the group has, or the shard of a cluster; 0 where nobody knows.
+// replicaCount returns the number of replicas in the group or cluster shard, or 0 if it is unknown.
 func (g *Group) replicaCount() (n int) {
 	for _, m := range g.State().Members {
 		if !m.Arbiter {
@@ -88,7 +89,7 @@ func (g *Group) replicaCount() (n int) {
 // Lease implements member.Server.
 func (g *Group) Lease(until time.Time) {
 	g.Grant(until)
-	g.mgr.store.HoldExpiryFrom(g.Wall(until).UnixMilli()) // another primary may decide from then on what expires
+	g.mgr.store.HoldExpiryFrom(g.Wall(until).UnixMilli()) // after the lease, another primary may control expiry
 	g.RecheckReplies()
 	g.mgr.roleSettled()
 }
@@ -113,7 +114,7 @@ func (g *Group) Follow(host string, port int) {
 	if g.wasPrimary || g.ReadsFencedUntil.Load() == math.MaxInt64 {
 		g.ReadsFencedUntil.Store(int64(member.Clock(time.Now()) + group.Lease))
 	}
-	if g.wasPrimary && !g.mgr.clustered() { // a cluster's clients are redirected; the others' leave before a replica's data is shown to who asks for the primary's
+	if g.wasPrimary && !g.mgr.clustered() { // cluster clients are redirected; others must not read a replica's data as the primary's
 		g.wasPrimary = false
 		g.mgr.host.DisconnectClients(g.operator.Load())
 	}
@@ -132,13 +133,13 @@ func (g *Group) Place() member.Place {
 	state, _ := mgr.Replica.state()
 	priority := int(mgr.settings.Int("replica-priority"))
 	if mgr.clustered() && mgr.settings.Bool("cluster-replica-no-failover") {
-		priority = 0 // never by itself; CLUSTER FAILOVER does not ask for it
+		priority = 0 // never promoted automatically; CLUSTER FAILOVER ignores the priority
 	}
 	return member.Place{Follows: state == stageConnected.String(), History: mgr.Changes.History().ID, Offset: mgr.Changes.End(), Priority: priority,
 		Sync: g.Durability.Int() != 0, Waiting: g.Barrier.Waiting(), Fault: g.fault()}
 }
 
-// fault says why the server cannot do its part: as a replica, or as a primary whose disk makes it refuse writes.
+// fault returns why the server is unhealthy: a replica fault, or disk errors that make a primary refuse writes.
 func (g *Group) fault() string {
 	switch alert := g.mgr.alert.Load(); {
 	case alert&command.AlertReplica != 0:
@@ -158,7 +159,7 @@ func (g *Group) Position() (p group.Position, durable bool) {
 		return p, false
 	}
 	h, end := mgr.Changes.History(), mgr.Changes.End()
-	for h.ID != mgr.Changes.History().ID { // a full sync has ended in between
+	for h.ID != mgr.Changes.History().ID { // a full sync completed between the two reads
 		h, end = mgr.Changes.History(), mgr.Changes.End()
 	}
 	p = group.Position{History: h.ID, Offset: end}
@@ -168,7 +169,7 @@ func (g *Group) Position() (p group.Position, durable bool) {
 	return p, mgr.data.Log() != nil && mgr.settings.Get("appendfsync") == "always"
 }
 
-// Health is the member's, or the cluster's if the member does its part but no requests can be served.
+// Health returns the member's status or, if the member is healthy and part of a cluster, the cluster's status.
 func (g *Group) Health() member.Status {
 	s := g.Status()
 	if s.Code == member.StatusOK && g.mgr.clustered() {
@@ -180,7 +181,7 @@ func (g *Group) Health() member.Status {
 // HasData implements member.Server.
 func (g *Group) HasData() bool { return g.mgr.HasKeys() }
 
-// joinGroup has the server take part in its group. Until that has decided it is a replica of nobody.
+// joinGroup starts the server's membership. Until the group assigns a role, the server is a replica without a primary.
 func (mgr *Manager) joinGroup() error {
 	if from := mgr.settings.Get("replicaof"); from != "" {
 		mgr.log.Info("replicaof has no effect in a group, whose members choose the primary", "replicaof", from)
@@ -205,7 +206,7 @@ func (mgr *Manager) joinGroup() error {
 	return nil
 }
 
-// Start begins the membership.
+// Start starts the membership.
 func (g *Group) Start(o *member.Options) error {
 	o.System, o.Zone = g.mgr.host.Server().System(), g.mgr.settings.Get("availability-zone")
 	return g.Open(*o)
@@ -213,7 +214,7 @@ func (g *Group) Start(o *member.Options) error {
 
 var ErrNoPort = member.ErrNoPort
 
-// memberOptions reads the settings.
+// memberOptions builds the member's options from the settings.
 func (mgr *Manager) memberOptions() (*member.Options, error) {
 	s := mgr.settings
 	port := int(s.Int("port"))
@@ -230,5 +231,5 @@ func (mgr *Manager) memberOptions() (*member.Options, error) {
 	return o, nil
 }
 
-// Certificates are the files with which members authenticate by certificate.
+// Certificates returns the files for certificate authentication between members.
 func (mgr *Manager) Certificates() certs.Files { return member.CertificateFiles(mgr.settings) }

@@ -18,7 +18,7 @@ func (g *Group) Synced() bool { return g.Synchronous() && g.mgr.alert.Load()&com
 
 var errSyncNeedsGroup = errors.New("sync needs a group or a cluster, whose replicas can take over")
 
-// vetDurability refuses a setting that would have no effect.
+// vetDurability rejects a setting that would have no effect.
 func (g *Group) vetDurability(get func(name string) string) (func(), error) {
 	if !g.On && get("replication-durability") != "async" {
 		return nil, errSyncNeedsGroup
@@ -65,13 +65,13 @@ func (g *Group) reach(offset uint64) engine.Reached {
 	return g.Barrier.Reach(offset)
 }
 
-// ReplyGate has replies wait for the append-only file and for the replicas of a group.
+// ReplyGate delays replies until the append-only file and the group's replicas have their changes.
 type ReplyGate struct {
-	File  *aof.Log // nil: there is none
+	File  *aof.Log // nil if there is none
 	Group *Group
 }
 
-// Reach asks how far they are.
+// Reach reports whether both have reached pos.
 func (g ReplyGate) Reach(pos uint64) engine.Reached {
 	reached := engine.Open
 	if g.File != nil {
@@ -86,7 +86,7 @@ func (g ReplyGate) Reach(pos uint64) engine.Reached {
 	return max(reached, g.Group.reach(pos))
 }
 
-// Settle brings what a round has changed where its replies need it.
+// Settle flushes the changes of an event loop iteration to the replicas and the file, on which its replies depend.
 func (g ReplyGate) Settle(pos uint64) {
 	g.Group.Barrier.Settle(pos)
 	if g.File != nil {

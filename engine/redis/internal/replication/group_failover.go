@@ -1,4 +1,4 @@
-// FAILOVER in a group: a replica takes this server's place, and nothing is lost.
+// FAILOVER in a group: a replica is promoted without data loss.
 
 package replication
 
@@ -17,9 +17,9 @@ import (
 var errNoGoodReplica error = command.ReplyError("NOGOODSLAVE No suitable replica to promote")
 
 const (
-	failoverTimeout         = 10 * time.Second // until a replica has everything, if the client does not say
-	shutdownFailoverTimeout = 3 * time.Second  // the same when the server is stopping
-	demotionTimeout         = 2 * time.Second  // until this server follows the new primary
+	failoverTimeout         = 10 * time.Second // default time for a replica to catch up
+	shutdownFailoverTimeout = 3 * time.Second  // the same during shutdown
+	demotionTimeout         = 2 * time.Second  // time for this server to become a replica of the new primary
 )
 
 // FAILOVER [TO host port] [TIMEOUT milliseconds]
@@ -60,7 +60,8 @@ func cmdGroupFAILOVER(c Request) error {
 	return nil
 }
 
-// HandOver hands the primary's role over. hand has begun. force, if there is one, is done when no replica has everything in time.
+// HandOver transfers the primary role. The caller has called Primary.Failover.Begin. force, if not nil, is called when
+// no replica catches up in time.
 func (mgr *Manager) HandOver(to string, patience time.Duration, force func() error) error {
 	defer mgr.Primary.Failover.end()
 	begin := time.Now()
@@ -80,7 +81,7 @@ func (mgr *Manager) HandOver(to string, patience time.Duration, force func() err
 		mgr.log.Warn("This server stays the primary of its group", "reason", err)
 		return err
 	}
-	// What expired here before the role has changed would be another history.
+	// Keep the pause until the demotion: a key that expired here before it would fork the history.
 	for since := time.Now(); !mgr.Replica.Following.Load() && time.Since(since) < demotionTimeout; {
 		time.Sleep(time.Millisecond)
 	}
@@ -96,7 +97,7 @@ func (g *Group) HandOver(to string) error {
 	return g.mgr.HandOver(to, failoverTimeout, nil)
 }
 
-// Retire hands the role over before the server stops, if a replica can take it or soon will.
+// Retire fails over before the server stops, if a replica is or will soon be a failover candidate.
 func (g *Group) Retire() {
 	m := g.Present()
 	if m != nil && m.AwaitSuccessor(time.Duration(g.mgr.settings.Int("shutdown-timeout"))*time.Second) && g.mgr.Primary.Failover.Begin() {
@@ -127,7 +128,7 @@ func cmdSENTINELtakeover(c Request) error { return c.runMemberOrder(c.mgr.Group.
 // SENTINEL LEAVE master-name
 func cmdSENTINELleave(c Request) error { return c.runMemberOrder(c.mgr.Group.Depart) }
 
-// runMemberOrder suspends the client until an operator's order has been carried out.
+// runMemberOrder suspends the client until an operator's membership command has completed.
 func (c Request) runMemberOrder(order func() error) error {
 	if string(c.Args[2]) != c.mgr.settings.Get("group") {
 		return errNoMaster

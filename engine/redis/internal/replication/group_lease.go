@@ -1,4 +1,4 @@
-// The lease of a server that `cachesrv service` looks after: another host may have a replica take its place when the lease is over.
+// The lease of a server managed by `cachesrv service`: once it expires, another host may promote a replica.
 
 package replication
 
@@ -8,10 +8,10 @@ import (
 	"github.com/cachesrv/cachesrv/engine/lease"
 )
 
-// SetLeaseFile has the server take writes only as long as the file that lease-file names says.
+// SetLeaseFile makes the server accept writes only while the lease in the file named by lease-file is valid.
 func (g *Group) SetLeaseFile(path string) {
 	if g.On {
-		return // a group's members decide
+		return // in a group, the members grant the lease
 	}
 	if path == "" {
 		g.RenewBy(nil)

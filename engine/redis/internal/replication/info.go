@@ -1,4 +1,4 @@
-// INFO's section Replication: this server's primary, its replicas, and the stream of changes.
+// The Replication section of INFO: this server's primary, its replicas and the replication stream.
 
 package replication
 
@@ -22,7 +22,7 @@ var ReplicationRows = []infoRow{
 		return "master"
 	}),
 
-	// Only where there is a primary.
+	// Only on replicas.
 	stat.Text("master_host", asReplica(func(f *linkStats) any { return f.host })),
 	stat.Text("master_port", asReplica(func(f *linkStats) any { return f.port })),
 	stat.Gauge("master_link_status", "1 while the link to the primary is up.", "master_link_up", asReplica(func(f *linkStats) any {
@@ -96,23 +96,23 @@ var ReplicationRows = []infoRow{
 	stat.Gauge("repl_backlog_histlen", "Bytes in the replication backlog.", "repl_backlog_history_bytes", func(r *Report) any { return r.stream().kept }),
 }
 
-// linkStats are those of a server that follows a primary.
+// linkStats describes a replica's link to its primary.
 type linkStats struct {
 	host string
 	port int
 
 	up      bool
-	syncing bool  // all data is coming
-	lastIO  int64 // seconds since something came, -1 without a link
-	down    int64 // seconds since the link was up
+	syncing bool  // a full sync is in progress
+	lastIO  int64 // seconds since data was last received; -1 without a link
+	down    int64 // seconds since the link went down
 
 	read, applied uint64 // offsets
-	total, done   int64  // bytes of the copy; total is 0 if the primary does not tell
+	total, done   int64  // bytes of the full sync; total is 0 if unknown
 	discarded     uint64
-	received      int64 // bytes by the present link
+	received      int64 // bytes on the current connection
 
 	lag      time.Duration
-	fault    string // see follower.fault
+	fault    string // see Replica.Fault
 	priority int64  // replica-priority, or 0 during a fault
 }
 
@@ -138,7 +138,7 @@ func lagSeconds(lag time.Duration) stat.Shown {
 	return stat.Shown{Text: strconv.FormatFloat(lag.Seconds(), 'f', 3, 64), Value: lag.Seconds()}
 }
 
-// unlessEmpty leaves a field out of INFO while it has nothing to show.
+// unlessEmpty omits an empty field from INFO.
 func unlessEmpty(text string) any {
 	if text == "" {
 		return nil
@@ -152,7 +152,7 @@ func asReplicaFlag(name string) func(*Report) any {
 	}
 }
 
-// Stats are nil on a primary.
+// stats returns nil on a primary.
 func (f *Replica) stats() *linkStats {
 	f.mu.Lock()
 	l, discarded := f.link, f.discarded
@@ -180,26 +180,26 @@ func (f *Replica) stats() *linkStats {
 	if p.fault = f.Fault(); p.fault == "" {
 		p.priority = f.mgr.settings.Int("replica-priority")
 	}
-	if f.mgr.host.Stopping() { // what it applies from now on may miss its last snapshot
+	if f.mgr.host.Stopping() { // changes applied from now on may be missing from the final snapshot
 		p.priority = 0
 	}
 	return p
 }
 
-// ReplicaStats are those of one replica of this server.
+// ReplicaStats describes one replica of this server.
 type ReplicaStats struct {
 	ip     string
 	port   int
 	state  string
 	offset uint64
-	lag    int64         // seconds since it has acknowledged anything
+	lag    int64         // seconds since its last acknowledgement
 	behind time.Duration // its replication lag
 
-	pending int64 // bytes on their way to it
+	pending int64 // bytes in its output buffer
 	sent    int64
 }
 
-// SentToReplicas are the bytes that those who are connected have got, fromPrimary those that came by the present link.
+// SentToReplicas returns the bytes sent to the connected replicas.
 func (r *Report) SentToReplicas() (sum int64) {
 	for _, f := range r.Replicas() {
 		sum += f.sent
@@ -214,7 +214,7 @@ func (r *Report) FromPrimary() int64 {
 	return 0
 }
 
-// ToReplicas are the bytes on their way to all of them.
+// ToReplicas returns the bytes in the output buffers of all replicas.
 func (r *Report) ToReplicas() (sum int64) {
 	for _, f := range r.Replicas() {
 		sum += f.pending
@@ -235,7 +235,7 @@ func (r *Primary) stats() (list []ReplicaStats) {
 	return list
 }
 
-// ReplicaRows are the replicas as monitoring sees them: INFO has one line for each.
+// ReplicaRows are the per-replica metrics. INFO has one line for each replica instead.
 var ReplicaRows = []stat.Row[ReplicaStats]{
 	stat.Gauge("offset", "Replication offset of a replica.", "connected_slave_offset_bytes", func(f ReplicaStats) any { return f.offset }),
 	stat.Gauge("lag", "Seconds since a replica's last acknowledgement.", "connected_slave_lag_seconds", func(f ReplicaStats) any { return f.lag }),
@@ -243,7 +243,7 @@ var ReplicaRows = []stat.Row[ReplicaStats]{
 	stat.Gauge("online", "1 if a replica has completed its sync and is online.", "connected_slave_online", func(f ReplicaStats) any { return command.FlagOf(f.state == phaseNames[PhaseOnline]) }),
 }
 
-// streamStats are those of the change log as replicas see it.
+// streamStats describes the replication stream and its backlog.
 type streamStats struct {
 	changelog.History
 	end, kept uint64
@@ -272,12 +272,12 @@ type Report struct {
 
 type infoRow = stat.Row[*Report]
 
-// NewReport begins a report.
+// NewReport returns a report whose parts are read on demand.
 func (mgr *Manager) NewReport() *Report {
 	return &Report{mgr, sync.OnceValue(mgr.Replica.stats), sync.OnceValue(mgr.streamStats), sync.OnceValue(mgr.Primary.stats)}
 }
 
-// Name is the address by which metrics tell replicas apart.
+// Name returns the address that identifies the replica in metrics.
 func (f ReplicaStats) Name() string { return f.ip + ":" + strconv.Itoa(f.port) }
 
 // Backlog returns the bytes in the replication backlog.

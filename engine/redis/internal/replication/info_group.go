@@ -1,4 +1,4 @@
-// What INFO's section Replication tells of the server's group.
+// The group fields in the Replication section of INFO.
 
 package replication
 
@@ -67,7 +67,7 @@ func inGroup(read func(g *Group) any) func(*Report) any {
 	}
 }
 
-// ofMember is inGroup for rows that also say why a node of a cluster has no member.
+// ofMember is like inGroup, but also shows the row on a cluster node without a member, to report why it has none.
 func ofMember(read func(g *Group) any) func(*Report) any {
 	return func(r *Report) any {
 		if !r.mgr.Group.On {

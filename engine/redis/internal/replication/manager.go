@@ -1,4 +1,5 @@
-// Package replication is both ends of the replication protocol, and the server's membership in a failover group.
+// Package replication implements both ends of the replication protocol, and the server's membership in a failover
+// group.
 //
 // The files primary*.go serve replicas: Primary has a ReplicaLink for each. The files replica*.go follow a primary:
 // Replica changes the server's role and owns the primaryLink. A replica with replicas of its own uses both. The files
@@ -92,7 +93,7 @@ type Session struct {
 	handshake Handshake
 }
 
-// Request is what the handlers work with.
+// Request is the argument of this package's command handlers.
 type Request struct {
 	command.Caller
 	*Session
@@ -130,7 +131,7 @@ type Manager struct {
 	Group     Group
 	LocalKeys LocalKeys
 
-	// ShutdownDeadline is until when a shutdown waits for replicas, in Unix milliseconds; 0 while it does not.
+	// ShutdownDeadline is when a shutdown stops waiting for replicas, in Unix milliseconds; 0 if none is waiting.
 	ShutdownDeadline atomic.Int64
 }
 
@@ -142,7 +143,7 @@ func (mgr *Manager) Init(host Host, s *command.Server, data *persistence.Engine,
 	mgr.Changes.init(mgr)
 }
 
-// Start applies the settings, and follows them from then on.
+// Start applies the settings and subscribes to their changes.
 func (mgr *Manager) Start() error {
 	mgr.Primary.init(mgr)
 	return mgr.Group.init(mgr)
