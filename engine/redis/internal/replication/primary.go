@@ -1,4 +1,4 @@
-// replicas: the servers that follow this one.
+// Primary: the replicas of this server and their replication backlog.
 
 package replication
 
@@ -13,44 +13,44 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-// Primary belongs to the engine. While there are none, and have been none for repl-backlog-ttl, or this server is the only one of its group, the change log is fed only for the
-// append-only file.
+// Primary manages the replicas of one engine. Once there have been none for repl-backlog-ttl, or if this server is the
+// only member of its group, the change log records only for the append-only file.
 //
-// Locks: stream, then the store, then mu, then the change log's and those of connections.
+// Lock order: stream, the store, Mu, then the locks of the change log and of connections.
 type Primary struct {
 	mgr *Manager
 
-	stream sync.Mutex  // held by who begins to follow the stream, and by who changes which stream there is
-	Active atomic.Bool // the change log is fed for replicas; changed under stream
+	stream sync.Mutex  // held to attach a replica to the stream, and to change the stream's history
+	Active atomic.Bool // the change log records for replicas; written under stream
 
-	Mu         sync.Mutex // guards what follows
+	Mu         sync.Mutex // guards the fields below
 	List       []*ReplicaLink
 	retained   []retainedReader
-	emptySince time.Time // since when there are none
-	syncing    bool      // full syncs are under way, or waited for
+	emptySince time.Time // when List became empty
+	syncing    bool      // full syncs are running or queued
 	backoffs   map[string]syncBackoff
 
-	counting     sync.Mutex    // outside of mu: what judge decides is of the latest moment
-	wake         chan struct{} // for the goroutine of full syncs
-	good         atomic.Int64  // replicas that are near enough for min-replicas-to-write
-	ackRequested atomic.Uint64 // where the stream last asked for acknowledgements
-	pinged       time.Time     // the keeper's
+	counting     sync.Mutex    // taken before Mu, so that countGood never stores an outdated result
+	wake         chan struct{} // wakes syncAll
+	good         atomic.Int64  // replicas that count for min-replicas-to-write
+	ackRequested atomic.Uint64 // offset of the last GETACK in the stream
+	pinged       time.Time     // owned by run
 	Stats        SyncStats
-	savedList    string        // the keeper's: what the list of replicas in the data directory says
-	joined       chan struct{} // wakes the keeper for that
+	savedList    string        // content of the replica list in the data directory; owned by run
+	joined       chan struct{} // wakes run to save the replica list
 	Failover     failoverState
 	peers        peerNotes
 	times        streamTimes
 }
 
-// SyncStats count for INFO.
+// SyncStats holds counters for INFO.
 type SyncStats struct {
 	Full, Partial, Refused atomic.Int64
-	Sent, Received         atomic.Int64 // bytes, by links that have ended
-	Failed                 atomic.Int64 // commands of the primary
+	Sent, Received         atomic.Int64 // bytes on closed links
+	Failed                 atomic.Int64 // commands from the primary that could not be applied
 }
 
-// retainedReader keeps the stream for a replica whose connection has ended: it will be back.
+// retainedReader retains the stream for a disconnected replica, which is expected to reconnect.
 type retainedReader struct {
 	name   string
 	reader *changelog.Reader
@@ -58,11 +58,11 @@ type retainedReader struct {
 }
 
 const (
-	replicaTick = time.Second // how often replicas are looked at
-	maxRetained = 8           // replicas for which the stream is kept after they have gone
+	replicaTick = time.Second // interval of replica maintenance
+	maxRetained = 8           // disconnected replicas for which the stream is retained
 
-	// minBacklog is kept in memory whatever repl-backlog-size says, unless that is more than a part of maxmemory: with the original's default of 1 MB
-	// a short break of the link would often cost a full sync.
+	// minBacklog is the minimum backlog regardless of repl-backlog-size, unless it exceeds a fraction of maxmemory.
+	// With Redis's default of 1 MB, a short disconnection would often cause a full sync.
 	minBacklog           = 16 << 20
 	backlogMemoryDivisor = 20
 	minLimitedBacklog    = 1 << 20
@@ -85,7 +85,7 @@ func (r *Primary) init(mgr *Manager) {
 	r.countGood()
 }
 
-// backlog is how much of the stream is kept in memory.
+// backlog returns the size of the replication backlog in memory.
 func (r *Primary) backlog() int64 {
 	least := int64(minBacklog)
 	if most := r.mgr.store.MaxMemory(); most > 0 {
@@ -94,7 +94,7 @@ func (r *Primary) backlog() int64 {
 	return max(r.mgr.settings.Int("repl-backlog-size"), least)
 }
 
-// activate has the change log get all changes, and keep a backlog. stream is held, the store is not.
+// activate makes the change log record every change and keep a backlog. The caller holds stream, but not the store.
 func (r *Primary) activate() bool {
 	if r.Active.Load() {
 		return true
@@ -112,7 +112,8 @@ func (r *Primary) activate() bool {
 	return true
 }
 
-// stopIfIdle ends feed when nobody has followed for long enough. A replica that comes back later gets all data.
+// stopIfIdle undoes activate when no replica has been connected for long enough. A replica that reconnects later needs
+// a full sync.
 func (r *Primary) stopIfIdle() (ended bool) {
 	ttl := time.Duration(r.mgr.settings.Int("repl-backlog-ttl")) * time.Second
 	if _, _, follows := r.mgr.Replica.PrimaryAddr(); ttl == 0 || follows || !r.stream.TryLock() {
@@ -120,7 +121,7 @@ func (r *Primary) stopIfIdle() (ended bool) {
 	}
 	defer r.stream.Unlock()
 	r.Mu.Lock()
-	// Elections compare positions in the history, so it goes on for as long as the group has another server.
+	// Elections compare replication offsets, so recording continues while the group has another server.
 	busy := len(r.List) > 0 || r.mgr.Group.replicaCount() > 0 || time.Since(r.emptySince) < ttl && !r.mgr.Group.soleMember()
 	r.Mu.Unlock()
 	if busy {
@@ -134,7 +135,7 @@ func (r *Primary) stopIfIdle() (ended bool) {
 	return true
 }
 
-// run looks after the replicas until there have been none for long.
+// run performs replica maintenance until stopIfIdle or a shutdown ends it.
 func (r *Primary) run() {
 	tick := time.NewTicker(replicaTick)
 	defer tick.Stop()
@@ -155,7 +156,7 @@ func (r *Primary) run() {
 	}
 }
 
-// tick does what is due every second.
+// tick performs the maintenance that runs every second.
 func (r *Primary) tick() {
 	patience := time.Duration(r.mgr.settings.Int("repl-timeout")) * time.Second
 	links := r.links()
@@ -172,19 +173,19 @@ func (r *Primary) tick() {
 	r.saveList()
 }
 
-// links are those that there are.
+// links returns a copy of the list of replicas.
 func (r *Primary) links() []*ReplicaLink {
 	r.Mu.Lock()
 	defer r.Mu.Unlock()
 	return slices.Clone(r.List)
 }
 
-// Online are those that have the data and get its changes, as ROLE lists them.
+// Online returns the replicas that have completed their sync and receive the stream, as ROLE lists them.
 func (r *Primary) Online() []*ReplicaLink {
 	return slices.DeleteFunc(r.links(), func(l *ReplicaLink) bool { return l.Phase.Load() != PhaseOnline })
 }
 
-// Add takes a replica in; false: it has hung up already, and nobody would remove it any more.
+// Add registers a replica. It returns false if the replica has already disconnected, since it would never be removed.
 func (r *Primary) Add(l *ReplicaLink) bool {
 	r.Mu.Lock()
 	defer r.Mu.Unlock()
@@ -196,7 +197,7 @@ func (r *Primary) Add(l *ReplicaLink) bool {
 	return !l.ended
 }
 
-// remove lets go of one that has gone. The stream is kept for it a while if it had all data.
+// remove unregisters a disconnected replica. If it had completed its sync, the stream is retained for it for a while.
 func (r *Primary) remove(l *ReplicaLink, reader *changelog.Reader) {
 	r.Mu.Lock()
 	defer r.Mu.Unlock()
@@ -215,7 +216,8 @@ func (r *Primary) remove(l *ReplicaLink, reader *changelog.Reader) {
 	}
 }
 
-// pruneRetained gives up what is kept for one that is back, for those that have been gone for repl-backlog-ttl, and for those that would need more than may be kept.
+// pruneRetained releases the stream retained for the reconnected replica back, for replicas disconnected for
+// repl-backlog-ttl, and for those that are maxSpill or more behind.
 func (r *Primary) pruneRetained(back string) {
 	after := time.Duration(r.mgr.settings.Int("repl-backlog-ttl")) * time.Second
 	end := r.mgr.Changes.End()
@@ -230,7 +232,7 @@ func (r *Primary) pruneRetained(back string) {
 	})
 }
 
-// dropRetained gives up what is kept for all that have gone.
+// dropRetained releases the stream retained for all disconnected replicas.
 func (r *Primary) dropRetained() {
 	r.Mu.Lock()
 	defer r.Mu.Unlock()
@@ -240,8 +242,8 @@ func (r *Primary) dropRetained() {
 	r.retained = nil
 }
 
-// Drop cuts all replicas and has them let go of the stream before it returns: it goes on as another one. They come again by themselves. It must not be called
-// by who is in the store.
+// Drop disconnects all replicas and closes their readers before it returns, because the stream continues with another
+// history. The replicas reconnect automatically. The caller must not hold the store.
 func (r *Primary) Drop(why string) {
 	r.stream.Lock()
 	defer r.stream.Unlock()
@@ -255,7 +257,7 @@ func (r *Primary) Drop(why string) {
 	r.dropRetained()
 }
 
-// minReplicas is how many replicas have to be near for writes to be taken.
+// minReplicas returns the number of good replicas required to accept writes.
 func (r *Primary) minReplicas() int64 {
 	if r.mgr.settings.Int("min-replicas-max-lag") == 0 {
 		return 0
@@ -263,7 +265,7 @@ func (r *Primary) minReplicas() int64 {
 	return r.mgr.settings.Int("min-replicas-to-write")
 }
 
-// countGood counts the replicas that are near enough, and refuses writes where there are too few.
+// countGood counts the replicas within min-replicas-max-lag, and refuses writes if there are too few.
 func (r *Primary) countGood() {
 	r.counting.Lock()
 	defer r.counting.Unlock()
@@ -279,10 +281,10 @@ func (r *Primary) countGood() {
 	} else {
 		r.mgr.alert.And(^command.AlertFewReplicas)
 	}
-	r.good.Store(good) // only now: who reads it finds writes refused, or no longer
+	r.good.Store(good) // last, so that the alert is up to date for any reader of the new count
 }
 
-// TooFew tells that writes are refused for want of replicas. Those of a replica are its primary's business.
+// TooFew reports whether writes are refused for lack of good replicas. A replica leaves that check to its primary.
 func (r *Primary) TooFew(alert uint32) bool {
 	if alert&command.AlertFewReplicas == 0 {
 		return false
@@ -290,11 +292,11 @@ func (r *Primary) TooFew(alert uint32) bool {
 	if _, _, follows := r.mgr.Replica.PrimaryAddr(); follows {
 		return false
 	}
-	r.countGood() // one may have come just now
+	r.countGood() // a replica may have just come online
 	return r.mgr.alert.Load()&command.AlertFewReplicas != 0
 }
 
-// closed is told by a client whose connection has ended.
+// Close is called when the client's connection has closed.
 func (c Request) Close() {
 	l := c.Link
 	if l == nil {
@@ -307,5 +309,5 @@ func (c Request) Close() {
 	}
 }
 
-// push gives a connection a reply from a goroutine that is not its own.
+// push sends a reply from a goroutine other than the connection's event loop.
 func push(conn *engine.Conn, reply string) bool { return conn.Push([]byte(reply)) }

@@ -2,7 +2,7 @@
 
 package replication
 
-// RequestAcks puts the question into the stream, unless it stands there behind a position already.
+// RequestAcks appends REPLCONF GETACK to the stream, unless there already is one after pos.
 func (r *Primary) RequestAcks(pos uint64) {
 	for r.Active.Load() {
 		asked := r.ackRequested.Load()
@@ -11,14 +11,14 @@ func (r *Primary) RequestAcks(pos uint64) {
 		}
 		if at := r.mgr.Changes.End() + 1; r.ackRequested.CompareAndSwap(asked, at) {
 			if !r.mgr.Changes.Say([]byte("REPLCONF"), []byte("GETACK"), []byte("*")) {
-				r.ackRequested.CompareAndSwap(at, asked) // or nobody would ask when that is possible again
+				r.ackRequested.CompareAndSwap(at, asked) // otherwise the request would not be retried
 			}
 			return
 		}
 	}
 }
 
-// AckedOffset is how much of the stream the replica says it has.
+// AckedOffset returns the offset that the replica has acknowledged.
 func (l *ReplicaLink) AckedOffset() uint64 {
 	if reader := l.Reader.Load(); reader != nil {
 		return reader.Written()

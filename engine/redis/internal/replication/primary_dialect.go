@@ -1,8 +1,8 @@
-// What a replica of another make or version understands, and keeping everything else from it.
+// Replica dialects: the features that other server implementations and versions support.
 //
 // Redis and Valkey replicas skip a command that they do not know and keep acknowledging. All replicas share one stream
-// at the same offsets, so it cannot be rewritten for one of them. Instead the replica is disconnected before it has
-// the command, and gets a full sync in a format that it reads.
+// at the same offsets, so it cannot be rewritten for one of them. Instead the replica is disconnected before it
+// receives the command, and gets a full sync in a format that it can read.
 
 package replication
 
@@ -14,7 +14,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
-// features is a set of things in the stream that Redis 7.0 does not understand.
+// features is a set of stream features that Redis 7.0 does not support.
 type features uint16
 
 const (
@@ -69,14 +69,15 @@ var (
 	nackVersion      = rdb.KindStream5.Version()
 )
 
-// dialect is what one replica is sent.
+// dialect describes what may be sent to one replica.
 type dialect struct {
 	features   features
-	version    int  // of a full sync, at least; 0: rdb-version
+	version    int  // minimum RDB version of a full sync; 0: rdb-version
 	oldStreams bool // a full sync leaves out what Redis 8.6 and 8.8 have added to streams
 }
 
-// dialectOf works out the dialect from the handshake. loads is an RDB version that a Redis 8 has loaded, or is to try.
+// dialectOf derives the dialect from the handshake. loads is an RDB version that a Redis 8 replica has loaded, or is to
+// be tested with.
 func (mgr *Manager) dialectOf(w Handshake, loads int) dialect {
 	const redis74 = featurePayload11 | featureFieldExpiry | featurePayload12
 	setting := mgr.settings.Int("rdb-version")
@@ -110,19 +111,19 @@ func (mgr *Manager) dialectOf(w Handshake, loads int) dialect {
 	return dialect{oldStreams: true}
 }
 
-// peerNote is what is remembered of a replica from one connection to the next.
+// peerNote is the state of a replica that is kept across its connections.
 type peerNote struct {
-	cut bool // it was disconnected before a command, so a partial resync would only meet that again
+	cut bool // it was disconnected before an unsupported command, which a partial resync would reach again
 
-	// Redis 8 does not announce its minor version, but refuses an RDB file newer than its own. So after a cut it gets a
-	// full sync with the version that brought the command; acknowledging that proves that it has the command too.
+	// Redis 8 does not announce its minor version, but rejects an RDB file newer than its own. So after a cut it gets a
+	// full sync in the version that introduced the command; acknowledging that proves support for the command.
 	loads int
 
 	// Likewise, loading a full sync with a module's values shows that a replica has the module.
 	modules features
 }
 
-// peerNotes holds them by the address of the replica.
+// peerNotes maps replica addresses to their notes.
 type peerNotes struct {
 	mu    sync.Mutex // guards notes; a leaf
 	notes map[string]peerNote
@@ -150,7 +151,7 @@ func (p *peerNotes) set(name string, note peerNote) {
 	p.notes[name] = note
 }
 
-// negotiate sets the link's dialect. It runs before anybody else sees the link.
+// negotiate sets the link's dialect. It runs before the link is visible to other goroutines.
 func (l *ReplicaLink) negotiate() {
 	l.note = l.mgr.Primary.peers.get(l.name())
 	l.dialect = l.mgr.dialectOf(l.Handshake, l.note.loads)

@@ -14,12 +14,12 @@ import (
 // word, so a large command costs no memory.
 type streamFilter struct {
 	allowed features
-	missing features // the first that was needed and is not allowed
+	missing features // the first required feature that is not allowed
 
 	mark   byte  // '*' or '$' within the line that gives a count
 	number int64 // that count
-	left   int64 // bytes of the current word still to come, with its CRLF
-	skip   int64 // how many of them come before those that are kept
+	left   int64 // remaining bytes of the current word, including its CRLF
+	skip   int64 // how many of them precede those that are kept
 	index  int   // of the current word in its command
 
 	name, word shortWord
@@ -81,7 +81,7 @@ func (s *streamFilter) inPayload() bool {
 	return s.index == 3 && (string(s.name.text()) == "RESTORE" || string(s.name.text()) == "RESTORE-ASKING")
 }
 
-// needed is the feature that the word which has just ended needs, 0 if none.
+// needed returns the feature that the word just completed requires, or 0.
 func (s *streamFilter) needed() features {
 	word := s.word.text()
 	if s.inPayload() {
@@ -125,7 +125,8 @@ func (s *streamFilter) option(word []byte) features {
 	return 0
 }
 
-// CommandFeature covers what this server records, and what it passes on unchanged from a primary of another make.
+// CommandFeature returns the feature that a command requires. It covers the commands that this server records, and
+// those that it forwards unchanged from a Redis or Valkey primary.
 func CommandFeature(name []byte) features {
 	switch string(name) {
 	case "HEXPIRE", "HEXPIREAT", "HPEXPIRE", "HPEXPIREAT", "HPERSIST":

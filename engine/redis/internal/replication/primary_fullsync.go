@@ -1,4 +1,4 @@
-// Full syncs: one pass over the data serves all replicas that wait for it.
+// Full syncs: one snapshot serves all waiting replicas.
 
 package replication
 
@@ -19,22 +19,22 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
-// timedVersion is the version of snapshots that hashes with fields that expire need.
+// timedVersion is the RDB version required for hash field expiration.
 var timedVersion = int64(rdb.KindHashTTL.Version())
 
-// syncBackoff remembers a replica's full syncs, so that one that cannot keep up does not get one after another.
+// syncBackoff tracks a replica's recent full syncs, so that one that cannot keep up does not resync in a tight loop.
 type syncBackoff struct {
 	last time.Time
-	n    int // in a row
+	n    int // consecutive full syncs
 }
 
 const (
 	backoffReset       = 10 * time.Minute
 	maxBackoff         = time.Minute
-	syncsBeforeBackoff = 3 // full syncs in a row before the next has to wait
+	syncsBeforeBackoff = 3 // consecutive full syncs before the next is delayed
 )
 
-// delay is how long after the last full sync the next may begin.
+// delay returns the minimum time between the last full sync and the next.
 func (t syncBackoff) delay() time.Duration {
 	if t.n < syncsBeforeBackoff {
 		return 0
@@ -50,7 +50,7 @@ func (t syncBackoff) next() syncBackoff {
 	return syncBackoff{time.Now(), t.n + 1}
 }
 
-// queueFullSync has a full sync done for a replica.
+// queueFullSync schedules a full sync for a replica.
 func (r *Primary) queueFullSync(l *ReplicaLink) {
 	r.Mu.Lock()
 	defer r.Mu.Unlock()
@@ -68,7 +68,7 @@ func (r *Primary) queueFullSync(l *ReplicaLink) {
 	}
 }
 
-// syncAll serves those that wait, and ends when there are none.
+// syncAll serves waiting replicas until there are none.
 func (r *Primary) syncAll() {
 	for {
 		left, any := r.nextSync()
@@ -95,7 +95,8 @@ func (r *Primary) syncAll() {
 	}
 }
 
-// nextSync tells when the next pass may begin: repl-diskless-sync-delay after the first replica came, so that others can join it, or at once if there are no others.
+// nextSync returns the time until the next pass may start: repl-diskless-sync-delay after the first replica connected,
+// so that others can join it, or immediately if no others are expected.
 func (r *Primary) nextSync() (left time.Duration, any bool) {
 	all := r.mgr.Group.replicaCount()
 	r.Mu.Lock()
@@ -128,7 +129,7 @@ func (r *Primary) nextSync() (left time.Duration, any bool) {
 	return left, any
 }
 
-// servers counts the replicas that are here. Programs that copy the data tell no port. mu is held.
+// servers counts the connected replicas, excluding backup tools, which announce no port. Mu is held.
 func (r *Primary) servers() (n int) {
 	for _, l := range r.List {
 		if l.Handshake.Port != 0 && !l.conn.Killed() {
@@ -138,13 +139,14 @@ func (r *Primary) servers() (n int) {
 	return n
 }
 
-// backoffOf is how long a replica has to wait since it had full syncs before. mu is held.
+// backoffOf returns how long a replica must still wait because of its earlier full syncs. Mu is held.
 func (r *Primary) backoffOf(l *ReplicaLink) time.Duration {
 	t := r.backoffs[l.name()]
 	return max(0, t.delay()-time.Since(t.last))
 }
 
-// noteSync remembers that a replica gets a full sync. Programs that copy the data tell no port: they come once, and others of their host after them. mu is held.
+// noteSync records a full sync for the backoff. Backup tools are exempt: they announce no port, so separate runs on one
+// host would count as one replica. Mu is held.
 func (r *Primary) noteSync(l *ReplicaLink) {
 	if l.Handshake.Port == 0 {
 		return
@@ -152,10 +154,10 @@ func (r *Primary) noteSync(l *ReplicaLink) {
 	r.backoffs[l.name()] = r.backoffs[l.name()].next()
 }
 
-// syncForm is what a replica is sent. Those that want the same get it together.
+// syncForm is the format of a full sync. Replicas with the same form share a snapshot.
 type syncForm struct {
-	inOnePiece          bool // a file, since it wants to know the length, or the server is told to
-	filtered, functions bool // see replicaWish
+	inOnePiece          bool // via a file: the replica needs the length, or repl-diskless-sync is off
+	filtered, functions bool // see Handshake
 	dialect             dialect
 }
 
@@ -163,7 +165,7 @@ func (r *Primary) form(l *ReplicaLink) syncForm {
 	return syncForm{!l.Handshake.eofMark || !r.mgr.settings.Bool("repl-diskless-sync"), l.Handshake.filtered, l.Handshake.functions, l.dialect}
 }
 
-// sync sends one snapshot to those that wait for one of the same form.
+// sync sends one snapshot to all replicas that wait for the same form.
 func (r *Primary) sync() error {
 	r.Mu.Lock()
 	var form syncForm
@@ -176,7 +178,7 @@ func (r *Primary) sync() error {
 	r.Mu.Unlock()
 	p := &syncPass{r: r, form: form}
 	err := engine.Catch("full sync", r.mgr.log, p.send)
-	if err != nil && !p.begun { // they would be tried again at once
+	if err != nil && !p.begun { // otherwise they would be retried immediately
 		r.Mu.Lock()
 		p.to = r.waiting(form)
 		r.Mu.Unlock()
@@ -193,7 +195,7 @@ func (r *Primary) sync() error {
 	return err
 }
 
-// waiting are those that a pass of a form serves. mu is held.
+// waiting returns the replicas that a pass with this form serves. Mu is held.
 func (r *Primary) waiting(form syncForm) (list []*ReplicaLink) {
 	for _, l := range r.List {
 		if l.Phase.Load() == phaseWaiting && r.backoffOf(l) == 0 && r.form(l) == form {
@@ -203,20 +205,21 @@ func (r *Primary) waiting(form syncForm) (list []*ReplicaLink) {
 	return list
 }
 
-// syncPass is one snapshot on its way to some replicas. It is their io.Writer; the slowest sets the pace.
+// syncPass is the transfer of one snapshot to a set of replicas. It is an io.Writer that runs at the speed of the
+// slowest one.
 type syncPass struct {
 	r     *Primary
 	form  syncForm
 	mark  string
-	begun bool // the snapshot has begun, and to are those that it is for
+	begun bool // the snapshot has started, and to holds its recipients
 	to    []*ReplicaLink
 }
 
-// begin is called when the store is held: what is in it now is what the replicas get, and the stream goes on behind it.
+// begin is called with the store held: the replicas receive its current content, then the stream from this offset.
 func (p *syncPass) begin() {
 	mgr := p.r.mgr
 	history := mgr.Changes.History()
-	if _, _, follows := mgr.Replica.PrimaryAddr(); !follows || !history.Foreign { // what follows is this server's own
+	if _, _, follows := mgr.Replica.PrimaryAddr(); !follows || !history.Foreign { // this server generates the stream from here on
 		mgr.Changes.Reselect()
 	}
 	end, id := mgr.Changes.End(), history.ID
@@ -232,7 +235,7 @@ func (p *syncPass) begin() {
 			continue
 		}
 		p.r.noteSync(l)
-		p.r.peers.set(l.name(), peerNote{}) // a version that it cannot load is not tried again
+		p.r.peers.set(l.name(), peerNote{}) // an RDB version that it cannot load is not retried
 		head := ""
 		if l.psync {
 			head = fmt.Sprintf("+FULLRESYNC %s %d\r\n", id, end)
@@ -250,7 +253,7 @@ func (p *syncPass) begin() {
 	}
 }
 
-// send writes the snapshot to the replicas, by way of a file if they want to know its length first.
+// send writes the snapshot to the replicas, via a file if they need its length in advance.
 func (p *syncPass) send() error {
 	defer func() {
 		for _, l := range p.to {
@@ -268,14 +271,14 @@ func (p *syncPass) send() error {
 	if err := p.write(p); err != nil {
 		return err
 	}
-	for _, l := range p.to { // What came behind the mark would hide it: the stream begins when the replica says that it has found it, which may be at once.
+	for _, l := range p.to { // Data after the EOF mark would hide it, so the stream starts with the replica's first ACK, which may arrive immediately.
 		l.enter(phaseLoading, "")
 	}
 	_, err := p.Write([]byte(p.mark))
 	return err
 }
 
-// write writes what they want.
+// write writes the snapshot in the form of this pass.
 func (p *syncPass) write(to io.Writer) error {
 	mgr := p.r.mgr
 	if !p.form.filtered {
@@ -301,7 +304,7 @@ func (p *syncPass) sendFile() error {
 	}, p)
 }
 
-// sendViaFile has something written to a file of its own, and that sent behind its length.
+// sendViaFile runs write on a temporary file, then sends the file prefixed with its length.
 func (mgr *Manager) sendViaFile(write func(io.Writer) error, to io.Writer) error {
 	name := mgr.data.DataFile("temp-send-" + strconv.Itoa(os.Getpid()) + ".rdb")
 	f, err := mgr.data.Files.Open(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
@@ -326,7 +329,7 @@ func (mgr *Manager) sendViaFile(write func(io.Writer) error, to io.Writer) error
 	return err
 }
 
-// Write implements io.Writer. A replica that has gone, or takes nothing, is left out.
+// Write implements io.Writer. It drops replicas that have disconnected or stalled.
 func (p *syncPass) Write(b []byte) (int, error) {
 	p.to = slices.DeleteFunc(p.to, func(l *ReplicaLink) bool {
 		_, err := l.bulk.Write(b)

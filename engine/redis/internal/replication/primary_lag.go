@@ -15,7 +15,7 @@ type streamTimes struct {
 	samples []streamTime
 }
 
-// streamTime says that the bytes after the previous sample, up to end, were written at about a time.
+// streamTime records the approximate write time of the bytes between the previous sample and end.
 type streamTime struct {
 	end uint64
 	at  time.Duration
@@ -59,7 +59,7 @@ func (t *streamTimes) thin(now time.Duration) {
 	t.samples = kept
 }
 
-// reset forgets all samples: the stream continues at the offsets of another history.
+// reset discards all samples: the stream continues at the offsets of another history.
 func (t *streamTimes) reset() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -77,7 +77,7 @@ func (t *streamTimes) after(offset uint64) (at time.Duration, ok bool) {
 	return t.samples[i].at, true
 }
 
-// ackOverdue is when a replica, which acknowledges once a second, is taken to have stalled.
+// ackOverdue is the time after which a replica, which acknowledges once a second, is considered stalled.
 const ackOverdue = 1500 * time.Millisecond
 
 // lag is the replication lag of a replica that acknowledged an offset at some time. Between two acknowledgements it is
@@ -93,7 +93,7 @@ func (t *streamTimes) lag(offset uint64, acked, now time.Duration) time.Duration
 	return max(acked-written, 0)
 }
 
-// replicationLag is that of one replica. During a full sync it is the time since the replica asked for it.
+// replicationLag returns the replica's lag. During a full sync it is the time since the sync was requested.
 func (l *ReplicaLink) replicationLag() time.Duration {
 	if l.Phase.Load() != PhaseOnline {
 		return time.Since(l.since)

@@ -1,4 +1,4 @@
-// replicaLink: the connection of one replica, and how it gets the stream.
+// ReplicaLink: the connection of one replica, and the delivery of the stream to it.
 
 package replication
 
@@ -15,57 +15,58 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-// ReplicaLink sends the stream to one replica. While it keeps up, its connection's loop copies what is new out of the change log's memory (pump). One that lags behind
-// is served by a goroutine (catchUp), which may wait for the replica and for the disk, until it has caught up.
+// ReplicaLink sends the stream to one replica. While the replica keeps up, the connection's event loop copies new data
+// from the change log's memory (pump). A lagging replica is served until it has caught up by a goroutine (catchUp),
+// which may block on the replica and on the disk.
 type ReplicaLink struct {
 	mgr       *Manager
 	conn      *engine.Conn
 	Handshake Handshake
-	psync     bool // it is told where it goes on
+	psync     bool // PSYNC, not SYNC: the reply includes the position
 	since     time.Time
 
 	note    peerNote // as it was when the replica connected
 	dialect dialect
-	filter  *streamFilter // nil: it gets everything; guarded by use
+	filter  *streamFilter // nil if the replica supports everything; guarded by use
 
 	Phase       atomic.Int32
 	mode        atomic.Int32
-	posted      atomic.Bool  // pump is on its way
-	Acked       atomic.Int64 // on the engine's clock: when the replica last acknowledged
-	ackCount    atomic.Int64 // how often it has
-	bytesIn     int64        // bytes that had come from it when the keeper looked last
-	silentSince time.Time    // since when no more have
+	posted      atomic.Bool  // pump is scheduled
+	Acked       atomic.Int64 // time of the last ACK, on the engine's clock
+	ackCount    atomic.Int64 // number of ACKs
+	bytesIn     int64        // bytes received as of the last checkTimeout
+	silentSince time.Time    // when bytesIn last changed
 
-	use    sync.Mutex // held by who uses the reader, and to enter a phase; guards sent and ended
+	use    sync.Mutex // held to use the reader and to enter a phase; guards sent and ended
 	Reader atomic.Pointer[changelog.Reader]
-	sent   uint64 // how far the stream has been handed to the connection
+	sent   uint64 // offset up to which the stream was passed to the connection
 	ended  bool
 
 	run  func(*engine.Worker) // pump
-	bulk *engine.Bulk         // sends it the snapshot; belongs to the syncPass
+	bulk *engine.Bulk         // sends the snapshot; owned by the syncPass
 }
 
-// The phases of a replica, as INFO names them.
+// The phases of a replica, as INFO reports them.
 const (
-	phaseWaiting int32 = iota // for a snapshot
-	phaseWriting              // it is written to a file
-	phaseSending              // it gets it
-	phaseLoading              // it has it, and has not said so
+	phaseWaiting int32 = iota // waiting for a snapshot
+	phaseWriting              // the snapshot is being written to a file
+	phaseSending              // the snapshot is being sent
+	phaseLoading              // the snapshot was sent, but is not yet acknowledged
 	PhaseOnline
 )
 
 var phaseNames = [...]string{"wait_bgsave", "wait_bgsave", "send_bulk", "send_bulk", "online"}
 
-// The paces at which a replica gets the stream.
+// The modes of stream delivery.
 const (
-	modeIdle int32 = iota // not yet, or no more
+	modeIdle int32 = iota // not started, or ended
 	modeLive
 	modeCatchUp
 )
 
 const (
-	PumpPiece     = 64 << 10  // what the loop copies at once
-	caughtUpBytes = 256 << 10 // a replica that is no further behind has caught up
+	PumpPiece     = 64 << 10  // bytes that the event loop copies at a time
+	caughtUpBytes = 256 << 10 // a replica within this distance has caught up
 )
 
 func newReplicaLink(c Request) *ReplicaLink {
@@ -74,7 +75,7 @@ func newReplicaLink(c Request) *ReplicaLink {
 	return l
 }
 
-// address is where the replica says, or seems, to be.
+// address returns the replica's announced address, or else that of its connection.
 func (l *ReplicaLink) address() string {
 	if l.Handshake.address != "" {
 		return l.Handshake.address
@@ -89,7 +90,7 @@ func (l *ReplicaLink) name() string {
 	return net.JoinHostPort(l.address(), strconv.Itoa(l.Handshake.Port))
 }
 
-// follow makes the reader, which goes on from an offset.
+// follow creates the reader, starting at an offset.
 func (l *ReplicaLink) follow(from uint64) error {
 	l.use.Lock()
 	defer l.use.Unlock()
@@ -104,7 +105,7 @@ func (l *ReplicaLink) follow(from uint64) error {
 	return err
 }
 
-// enter begins a phase, of which the replica is told with the head. No empty line comes behind that.
+// enter starts a phase and sends its header to the replica. No keepalive newline can follow that header.
 func (l *ReplicaLink) enter(phase int32, head string) bool {
 	l.use.Lock()
 	defer l.use.Unlock()
@@ -112,14 +113,14 @@ func (l *ReplicaLink) enter(phase int32, head string) bool {
 	return head == "" || push(l.conn, head)
 }
 
-// heartbeat shows a replica that waits that somebody is there; false: it does not wait.
+// heartbeat sends a keepalive newline to a replica that waits for its snapshot. It returns false if none was sent.
 func (l *ReplicaLink) heartbeat() bool {
 	l.use.Lock()
 	defer l.use.Unlock()
 	return l.Phase.Load() <= phaseWriting && push(l.conn, "\n")
 }
 
-// online has the stream sent from now on.
+// online starts sending the stream.
 func (l *ReplicaLink) online() {
 	l.Acked.Store(int64(l.mgr.clock()))
 	l.Phase.Store(PhaseOnline)
@@ -132,14 +133,14 @@ func (l *ReplicaLink) online() {
 	}
 }
 
-// wakeUp has the connection's loop look for something new. It is called under the change log's lock.
+// wakeUp schedules pump on the connection's event loop. It is called under the change log's lock.
 func (l *ReplicaLink) wakeUp() {
 	if l.mode.Load() == modeLive && l.posted.CompareAndSwap(false, true) {
 		l.conn.Post(l.run)
 	}
 }
 
-// pump copies what is new to the connection, on its loop.
+// pump copies new stream data to the connection. It runs on the connection's event loop.
 func (l *ReplicaLink) pump(w *engine.Worker) {
 	l.posted.Store(false)
 	if l.mode.Load() != modeLive {
@@ -154,7 +155,7 @@ func (l *ReplicaLink) pump(w *engine.Worker) {
 	far := l.conn.Stats().OutPending > SendAhead
 	for reader := l.Reader.Load(); !far; {
 		if w.Full() {
-			l.wakeUp() // behind what the others on this loop want
+			l.wakeUp() // yield to the other connections of this loop
 			return
 		}
 		b, held := reader.NextHeld(l.sent + PumpPiece)
@@ -172,7 +173,7 @@ func (l *ReplicaLink) pump(w *engine.Worker) {
 	}
 }
 
-// catchUp serves a replica that does not take the stream as fast as it grows, from the disk where memory does not have it any more.
+// catchUp serves a replica that reads more slowly than the stream grows, from disk if the data is no longer in memory.
 func (l *ReplicaLink) catchUp() {
 	for {
 		if err := l.conn.AwaitRoom(SendAhead, l.mgr.Timeout(), l.mgr.data.Stopping()); err != nil {
@@ -201,7 +202,7 @@ func (l *ReplicaLink) catchUp() {
 	}
 }
 
-// next is what the replica gets next, as a message that the caller releases. It is nil with caughtUp or an error.
+// next returns the next part of the stream as a message that the caller releases. It is nil with caughtUp or an error.
 func (l *ReplicaLink) next() (m *engine.Message, caughtUp bool, err error) {
 	l.use.Lock()
 	defer l.use.Unlock()
@@ -222,7 +223,8 @@ func (l *ReplicaLink) next() (m *engine.Message, caughtUp bool, err error) {
 	return l.conn.Server().CopyMessage(some), false, nil
 }
 
-// end lets go of the stream: what it gives is the reader of a replica that had all data. Whoever uses the reader is waited for.
+// end detaches the link from the stream, waiting for any use of the reader to finish. It returns the reader if the
+// replica had completed its sync and can resume.
 func (l *ReplicaLink) end() *changelog.Reader {
 	l.mode.Store(modeIdle)
 	l.use.Lock()
@@ -240,7 +242,8 @@ func (l *ReplicaLink) end() *changelog.Reader {
 	return reader
 }
 
-// acknowledged is told by the replica, on its loop. The first time after a snapshot between marks it says that it has found the end of it.
+// acknowledged handles an ACK, on the connection's event loop. The first ACK after a diskless sync confirms that the
+// replica has found the EOF mark.
 func (l *ReplicaLink) acknowledged(written, synced uint64) {
 	l.Acked.Store(int64(l.mgr.clock()))
 	if l.ackCount.Add(1) == 1 && (l.note.loads > 0 || l.note.modules != 0) && !l.conn.Killed() && l.Phase.Load() >= phaseLoading {
@@ -264,12 +267,13 @@ func (l *ReplicaLink) acknowledged(written, synced uint64) {
 	l.mgr.host.Acknowledged()
 }
 
-// sinceAck is how long the replica has not acknowledged anything.
+// sinceAck returns the time since the replica's last acknowledgement.
 func (l *ReplicaLink) sinceAck(now time.Duration) time.Duration {
 	return now - time.Duration(l.Acked.Load())
 }
 
-// checkTimeout ends a link on which nothing comes, and shows one that waits that somebody is there. A replica that loads sends empty lines.
+// checkTimeout closes a silent link, and sends a keepalive to a replica that waits for its snapshot. A loading replica
+// sends newlines.
 func (l *ReplicaLink) checkTimeout(patience time.Duration) {
 	if l.heartbeat() {
 		return
@@ -278,7 +282,7 @@ func (l *ReplicaLink) checkTimeout(patience time.Duration) {
 		l.bytesIn, l.silentSince = st.BytesIn, time.Now()
 	}
 	if l.Phase.Load() == phaseSending {
-		l.silentSince = time.Now() // who does not take the snapshot is given up by who sends it
+		l.silentSince = time.Now() // the sender of the snapshot has its own timeout
 	} else if time.Since(l.silentSince) > patience {
 		l.mgr.log.Warn("Disconnecting timedout replica", "replica", l.name())
 		l.conn.Kill("no acknowledgement for repl-timeout")
@@ -289,12 +293,12 @@ func (l *ReplicaLink) checkTimeout(patience time.Duration) {
 	}
 }
 
-// ignoresExpiry tells whether there are fields that expire, of which the replica seems to know nothing.
+// ignoresExpiry reports whether the data has hash fields with a TTL, which the replica does not appear to support.
 func (l *ReplicaLink) ignoresExpiry() bool {
 	return l.dialect.features&featureFieldExpiry == 0 && l.mgr.store.AnyTimed()
 }
 
-// refuseTimed ends the link to a replica that would have other data than this server.
+// refuseTimed disconnects a replica that would diverge because it lacks hash field expiration.
 func (l *ReplicaLink) refuseTimed() {
 	l.mgr.log.Error("Cannot replicate to a replica that does not announce support for hash field expiration, which the data uses", "replica", l.name(), "needs", featureFieldExpiry.needs())
 	l.conn.Kill("hash field expiration is not supported")

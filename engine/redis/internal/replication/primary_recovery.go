@@ -1,4 +1,5 @@
-// A primary that has lost its data gets it back from the replicas that it had. Without that it would be back before anybody noticed, and its replicas would throw away what they have.
+// Recovery of a primary's lost data from its former replicas. Otherwise a primary that restarts empty before its
+// failure is detected would make its replicas discard their data.
 
 package replication
 
@@ -16,20 +17,20 @@ import (
 	"github.com/cachesrv/cachesrv/engine/psync"
 )
 
-// ReplicasFile lists the replicas in the data directory, one address a line, while there are any. The port follows the name: a server that begins without data must not take
-// that of another one.
+// ReplicasFile lists the replicas in the data directory, one address per line, while there are any. The port is
+// appended to the name, so that a server that starts empty does not recover another server's data.
 const (
 	ReplicasFile      = "replicas"
-	earlyReplicasFile = "replicas.list" // of versions that had one for the directory
+	earlyReplicasFile = "replicas.list" // earlier versions had one list per directory
 )
 
-// How long a server without data waits for its replicas, and for an answer of each.
+// How long an empty server waits for its replicas in total, and for each reply.
 const (
 	recoveryTimeout      = 10 * time.Second
 	recoveryProbeTimeout = time.Second
 )
 
-// saveList keeps the list of replicas up to date. One that has gone stays until another one comes.
+// saveList updates the replica list. The last replica to disconnect stays listed until another one connects.
 func (r *Primary) saveList() {
 	var names []string
 	for _, l := range r.Online() {
@@ -57,7 +58,7 @@ func (r *Primary) saveList() {
 	}
 }
 
-// removeList removes the list.
+// removeList deletes the replica list.
 func (r *Primary) removeList() {
 	r.savedList = ""
 	if err := r.mgr.data.Files.Remove(r.mgr.data.OwnFile(ReplicasFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -65,7 +66,7 @@ func (r *Primary) removeList() {
 	}
 }
 
-// migrateList takes over the list that an early version has left.
+// migrateList adopts the list left by an earlier version.
 func (r *Primary) migrateList() {
 	own, early := r.mgr.data.OwnFile(ReplicasFile), r.mgr.data.DataFile(earlyReplicasFile)
 	if _, err := r.mgr.data.Files.Stat(own); !errors.Is(err, fs.ErrNotExist) {
@@ -76,7 +77,7 @@ func (r *Primary) migrateList() {
 	}
 }
 
-// Former are the replicas that the server had when it ended.
+// Former returns the replicas that the server had when it stopped.
 func (r *Primary) Former() (names []string) {
 	r.migrateList()
 	f, err := r.mgr.data.Files.Open(r.mgr.data.OwnFile(ReplicasFile), os.O_RDONLY, 0)
@@ -89,7 +90,8 @@ func (r *Primary) Former() (names []string) {
 	return strings.Fields(string(b[:n]))
 }
 
-// recoverFromReplicas gets the data back if there is none, and nothing on the disk says that there should be none. Nobody is served meanwhile.
+// recoverFromReplicas recovers the data if the server is empty and nothing on disk shows that it should be. Clients are
+// not served meanwhile.
 func (mgr *Manager) recoverFromReplicas() {
 	if mgr.Origin.Known() || mgr.HasKeys() || mgr.settings.Bool("replica-accept-empty") {
 		return
@@ -110,7 +112,7 @@ func (mgr *Manager) recoverFromReplicas() {
 			return
 		}
 		mgr.log.Warn("Cannot recover the data from a replica", "replica", name, "error", err)
-		if errors.Is(err, psync.ErrLater) { // redis-server gives none while it has no primary itself
+		if errors.Is(err, psync.ErrLater) { // redis-server refuses to sync while its own link is down
 			names = slices.DeleteFunc(names, func(n string) bool { return n == name })
 		}
 	}
@@ -118,7 +120,7 @@ func (mgr *Manager) recoverFromReplicas() {
 	mgr.Primary.removeList() // the next start need not wait again
 }
 
-// mostAdvanced is the replica that has most of the stream, "" if none answers.
+// mostAdvanced returns the replica with the highest offset, or "" if none responds.
 func (mgr *Manager) mostAdvanced(names []string) (best string) {
 	most := uint64(0)
 	for _, name := range names {
@@ -144,7 +146,8 @@ func (mgr *Manager) linkTo(name string) *primaryLink {
 	return &primaryLink{mgr: mgr, host: host, port: port, restore: true}
 }
 
-// recoverFrom follows a replica until all its data is here, and is the primary again, of a history that the others know.
+// recoverFrom performs a full sync from a replica, then promotes this server with a history that the other replicas
+// know.
 func (mgr *Manager) recoverFrom(name string) error {
 	l, done := mgr.linkTo(name), make(chan error, 1)
 	l.outcome = func(err error) { done <- err }

@@ -1,4 +1,4 @@
-// Sending a snapshot to a client that asks for the data and nothing else, as redis-cli --rdb does.
+// Sending a snapshot without the stream, as redis-cli --rdb requests it.
 
 package replication
 
@@ -15,14 +15,15 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/persistence"
 )
 
-const SendAhead = 1 << 20 // bytes of the stream that wait for a replica before it is sent no more
+const SendAhead = 1 << 20 // bytes in a replica's output buffer at which sending pauses
 
-// Bulk sends what is long to a client, that long waits for one that takes nothing, and ends with the engine.
+// Bulk returns a writer for large transfers to a client. It fails if the client stalls for repl-timeout or the engine
+// stops.
 func (mgr *Manager) Bulk(conn *engine.Conn) *engine.Bulk {
 	return conn.Bulk(mgr.Timeout(), mgr.data.Stopping())
 }
 
-// sendSnapshot has a snapshot sent to the client in the background. From now on it is not listened to.
+// sendSnapshot sends a snapshot to the client in the background. Further requests of the client are ignored.
 func (c Request) sendSnapshot() error {
 	c.Conn.SetClass(engine.Replica)
 	c.Conn.SetIdleExempt(true)
@@ -51,7 +52,7 @@ func (mgr *Manager) send(conn *engine.Conn, of Handshake) {
 	conn.Post(func(*engine.Worker) { conn.Close("the requested snapshot was sent") })
 }
 
-// AwaitSending waits for its turn. The client is shown meanwhile that somebody is there.
+// AwaitSending waits until the job may run, sending keepalive newlines to the client meanwhile.
 func (mgr *Manager) AwaitSending(job persistence.Job, conn *engine.Conn, beat time.Duration) error {
 	for {
 		ctx, cancel := context.WithTimeout(context.Background(), beat)
@@ -66,7 +67,7 @@ func (mgr *Manager) AwaitSending(job persistence.Job, conn *engine.Conn, beat ti
 	}
 }
 
-// sendNow sends the data between two marks that nobody can guess, or, to those who know only lengths, from a file.
+// sendNow sends the snapshot between two random EOF marks, or via a file if the client needs the length in advance.
 func (mgr *Manager) sendNow(conn *engine.Conn, of Handshake) error {
 	to := mgr.Bulk(conn)
 	defer to.Close()
@@ -88,7 +89,7 @@ func (mgr *Manager) sendNow(conn *engine.Conn, of Handshake) error {
 	return err
 }
 
-// writeFor writes the snapshot that a client wants.
+// writeFor writes the snapshot that a client requested.
 func (mgr *Manager) writeFor(of Handshake, to io.Writer) error {
 	if !of.filtered {
 		return mgr.snapshots.Write(context.Background(), to, snapshot.Options{Format: mgr.dialectOf(of, 0).format()}, nil)

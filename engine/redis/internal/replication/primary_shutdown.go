@@ -1,4 +1,4 @@
-// The end of a primary: its replicas get everything first, since one of them may take over.
+// Shutdown of a primary: its replicas catch up first, since one of them may be promoted.
 
 package replication
 
@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// behind are the replicas that have not acknowledged an offset.
+// behind returns the online replicas that have not acknowledged an offset.
 func (r *Primary) behind(end uint64) (list []*ReplicaLink) {
 	for _, l := range r.Online() {
 		if l.AckedOffset() < end {
@@ -18,10 +18,10 @@ func (r *Primary) behind(end uint64) (list []*ReplicaLink) {
 	return list
 }
 
-// AwaitReplicas waits for them, for shutdown-timeout at most. Writes are held back.
+// AwaitReplicas waits up to shutdown-timeout for the replicas to catch up. The caller has paused writes.
 func (mgr *Manager) AwaitReplicas(ctx context.Context) {
 	if _, _, follows := mgr.Replica.PrimaryAddr(); follows || len(mgr.Primary.Online()) == 0 {
-		return // without replicas, or with a stream that is not this server's
+		return // no replicas, or the stream comes from another primary
 	}
 	end := mgr.Changes.End()
 	if timeout := time.Duration(mgr.settings.Int("shutdown-timeout")) * time.Second; timeout > 0 && len(mgr.Primary.behind(end)) > 0 {

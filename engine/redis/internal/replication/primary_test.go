@@ -98,7 +98,7 @@ func TestReplicationLag(t *testing.T) {
 	}
 }
 
-// TestRestAfterFullSyncs: a replica that needs one after another has to wait; whoever copies the data, as redis-cli --rdb does, never.
+// TestFullSyncBackoff checks that repeated full syncs delay a replica, but never a backup tool such as redis-cli --rdb.
 func TestRestAfterFullSyncs(t *testing.T) {
 	r := &Primary{backoffs: map[string]syncBackoff{}}
 	for port, waits := range map[int]bool{0: false, 6380: true} {
