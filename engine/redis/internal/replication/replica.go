@@ -1,4 +1,4 @@
-// follower: this server's part as a replica. It changes roles, and knows what clients are told and refused meanwhile.
+// Replica: role changes, and the state that decides which requests a replica serves.
 
 package replication
 
@@ -17,10 +17,11 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/script"
 )
 
-// Replica is that part. Its methods may be called from any goroutine. There is a link while the server is a replica, and a goroutine that keeps it.
+// Replica is this server's role as a replica. Its methods may be called from any goroutine. While the server is a
+// replica, it has a link and a goroutine that maintains it.
 //
-// While it is one the store has no journal: what the primary has sent is the change log, and nothing that happens here is. Nothing expires or is evicted by itself; what is due
-// is hidden from readers.
+// On a replica the store has no journal: the change log holds the primary's stream and no local changes. Keys are
+// neither expired nor evicted locally; expired keys are hidden from readers.
 type Replica struct {
 	mgr        *Manager
 	ReadOnly   *config.Value
@@ -28,19 +29,19 @@ type Replica struct {
 	inSync     atomic.Bool
 	Following  atomic.Bool
 
-	// Step is held while a part of the stream is applied and handed to the change log, and while a snapshot begins: so that has the data of one offset. It is taken outside of the
-	// store, before everything but changing.
+	// Step is held while a part of the stream is applied and appended to the change log, and while a snapshot starts,
+	// so that the snapshot matches one offset. It is taken outside the store, before every lock except changing.
 	Step sync.Mutex
 
-	changing sync.Mutex // held while the role changes; taken outside of the store, before everything else
+	changing sync.Mutex // held during a role change; taken outside the store, before every other lock
 
-	mu        sync.Mutex   // guards what follows; a leaf
-	link      *primaryLink // nil: this is a primary, and takes writes. One that has ended stays until there is another, or that is so
-	discarded uint64       // bytes of its own history that the last full copy has replaced
+	mu        sync.Mutex   // guards the fields below; a leaf
+	link      *primaryLink // nil on a writable primary; an ended link stays until it is replaced or the promotion is complete
+	discarded uint64       // bytes of this server's own history that the last full sync discarded
 	inherited bool         // the data belongs to a history that a primary may know
-	unique    bool         // the data is from before there was any replication: it is kept once before it is replaced
-	restored  bool         // it was loaded, with its place in that history, and has not changed since
-	requested bool         // a client has said whom to follow, and no full copy has come since
+	unique    bool         // the data predates replication, and is saved once before it is replaced
+	restored  bool         // the data was loaded with its replication position and has not changed since
+	requested bool         // a client chose the primary, and there has been no full sync since
 
 	diverged  string            // why the stream could not be applied; "" again after a full sync or a promotion
 	savedAt   changelog.Stretch // the position of the data in savedFile, so that a retried full sync saves it only once
@@ -52,7 +53,7 @@ func newReplica(mgr *Manager) *Replica {
 	return f
 }
 
-// PrimaryAddr is whom the server follows; not ok: nobody, it is a primary itself.
+// PrimaryAddr returns the address of this server's primary; ok is false on a primary.
 func (f *Replica) PrimaryAddr() (host string, port int, ok bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -62,21 +63,23 @@ func (f *Replica) PrimaryAddr() (host string, port int, ok bool) {
 	return f.link.host, f.link.port, true
 }
 
-// undecided tells that the server's group has not said yet whom it follows, if anybody. It takes no writes, and programs that look for the primary must not take it for that. The
-// primary of a cluster still is one while it cannot reach the others, as with the original.
+// undecided reports whether the server is a group member that has not been promoted, even if it has no primary yet. It
+// accepts no writes, so clients that discover the primary must not mistake it for one. A cluster primary keeps its role
+// while it is partitioned, as in Redis.
 func (f *Replica) undecided() bool { return f.mgr.Group.On && !f.mgr.clustered() && f.Following.Load() }
 
-// Switching tells that the server is about to follow another one, or nobody.
+// Switching reports whether the server is about to change its primary or be promoted.
 func (f *Replica) Switching() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.link != nil && f.link.over()
 }
 
-// canServeSync tells that the data is the primary's, or this server's own: only then can others copy it.
+// canServeSync reports whether this server is a primary or in sync with one. Only then may others sync from it.
 func (f *Replica) canServeSync() bool { return !f.Following.Load() || f.inSync.Load() }
 
-// state is what ROLE says about the link ("connect", "connecting", "sync", "connected"), and the offset of the data, -1 without any.
+// state returns the link state for ROLE ("connect", "connecting", "sync", "connected") and the replication offset,
+// which is -1 unless connected.
 func (f *Replica) state() (state string, offset int64) {
 	f.mu.Lock()
 	l := f.link
@@ -94,20 +97,22 @@ func (f *Replica) state() (state string, offset int64) {
 	return state, int64(f.mgr.Changes.End())
 }
 
-// LoadsStaged tells that the primary's data comes while clients are served from the old data.
+// LoadsStaged reports whether a full sync is loading while clients are served from the old data.
 func (f *Replica) LoadsStaged() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.link != nil && f.link.receiving.Load() && !f.mgr.data.Progress.On()
 }
 
-// ReplicateFrom is REPLICAOF host port. With failover the new primary is asked to take over (PSYNC id offset FAILOVER): it is a replica that has exactly this
-// server's data, of which nothing may be thrown away before it has agreed. done is then called once with the outcome.
+// ReplicateFrom implements REPLICAOF host port. With failover, it requests the target's promotion (PSYNC id offset
+// FAILOVER): the target is a replica with exactly this server's data, none of which may be discarded before it accepts.
+// done is then called once with the result.
 func (f *Replica) ReplicateFrom(host string, port int, failover bool, done func(error)) error {
 	return f.follow(&primaryLink{host: host, port: port, failover: failover, outcome: done}, true)
 }
 
-// follow makes the server a replica, or has it follow another primary. ordered: somebody wants that now, else the settings have said so at the start.
+// follow makes the server a replica, or changes its primary. ordered is true for an explicit request, and false if the
+// primary comes from the startup settings or the group.
 func (f *Replica) follow(l *primaryLink, ordered bool) error {
 	f.changing.Lock()
 	defer f.changing.Unlock()
@@ -132,12 +137,12 @@ func (f *Replica) follow(l *primaryLink, ordered bool) error {
 	return nil
 }
 
-// Demote makes a primary a replica, as yet of nobody.
+// Demote turns a primary into a replica that has no primary yet.
 func (f *Replica) Demote() {
 	mgr := f.mgr
 	mgr.Changes.Hush(changelog.Following, true)
 	f.Following.Store(true)
-	mgr.alert.Or(command.AlertReplica) // who has passed before is waited for by what comes next
+	mgr.alert.Or(command.AlertReplica) // setForeign waits for writes that have already passed this check
 	whole := mgr.Changes.setForeign(true)
 	f.mu.Lock()
 	f.inherited = whole || f.restored
@@ -146,7 +151,8 @@ func (f *Replica) Demote() {
 	mgr.host.Demoted()
 }
 
-// disconnect ends the present link, so that nothing of it is applied any more. ended is closed when its goroutine has gone. The caller puts another link, or none, in its place.
+// disconnect ends the current link, so that no more of its stream is applied. ended is closed when its goroutine has
+// exited. The caller replaces or clears the link.
 func (f *Replica) disconnect() (ended <-chan struct{}) {
 	f.mu.Lock()
 	l := f.link
@@ -156,12 +162,13 @@ func (f *Replica) disconnect() (ended <-chan struct{}) {
 		return nil
 	}
 	l.end()
-	f.Step.Lock() // what is being applied is finished
+	f.Step.Lock() // wait for the part of the stream that is being applied
 	defer f.Step.Unlock()
 	return l.ended
 }
 
-// Promote is REPLICAOF NO ONE. When it returns, the change log has its new history. The data stays as it is, also where the last transaction of the stream has not come whole.
+// Promote implements REPLICAOF NO ONE. When it returns, the change log has its new history. The data is unchanged, even
+// if the last transaction of the stream is incomplete.
 func (f *Replica) Promote() error {
 	f.changing.Lock()
 	defer f.changing.Unlock()
@@ -184,7 +191,7 @@ func (f *Replica) Promote() error {
 	mgr.host.RoleChanged()
 	mgr.alert.And(^command.AlertReplica)
 	f.mu.Lock()
-	f.link = nil // who reads in INFO that this is a primary can write
+	f.link = nil // once INFO reports a primary, writes must succeed
 	f.diverged = ""
 	f.unique = f.unique && !f.managed() // from now on the replication history decides whether a copy is needed
 	f.mu.Unlock()
@@ -192,7 +199,7 @@ func (f *Replica) Promote() error {
 	return nil
 }
 
-// inherits tells whether a primary may know the history that the data belongs to.
+// inherits reports whether a primary may know the data's replication history.
 func (f *Replica) inherits() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -205,7 +212,7 @@ func (f *Replica) inherit(known bool) {
 	f.inherited = known
 }
 
-// clearUnique takes note that the data is the primary's: there is nothing of this server's own in it.
+// clearUnique records that no data exists only on this server.
 func (f *Replica) clearUnique() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -218,10 +225,11 @@ func (f *Replica) isRequested() bool {
 	return f.requested
 }
 
-// Stale tells that the data may be old, and nobody is to see it.
+// Stale reports whether the data may be stale and must not be served.
 func (f *Replica) Stale() bool { return !f.inSync.Load() && !f.serveStale.Bool() }
 
-// RefuseScript is refuse for a script that says what it does. writes: it says that it may write.
+// RefuseScript returns the error, if any, with which a replica rejects a script that declares flags. writes is set if
+// the flags allow writes.
 func (f *Replica) RefuseScript(flags script.Flags, writes bool) error {
 	switch {
 	case writes && f.ReadOnly.Bool():
@@ -237,7 +245,7 @@ var (
 	ErrMasterDown error = command.ReplyError("MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.")
 )
 
-// AnnouncedPort is the port that the primary is told to reach this server at.
+// AnnouncedPort returns the port that this server announces to its primary.
 func (f *Replica) AnnouncedPort() int {
 	s := f.mgr.settings
 	if n := s.Int("replica-announce-port"); n != 0 {
@@ -257,7 +265,8 @@ func (f *Replica) AnnouncedPort() int {
 	return int(s.Int("port"))
 }
 
-// ExpectReplicas has the change log get all changes though nobody follows them yet: replicas that know its former history come soon, and go on.
+// ExpectReplicas activates the backlog before any replica is connected, so that replicas of the previous history can
+// partially resync when they reconnect.
 func (mgr *Manager) ExpectReplicas() {
 	mgr.Primary.stream.Lock()
 	defer mgr.Primary.stream.Unlock()

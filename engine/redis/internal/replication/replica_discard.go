@@ -28,7 +28,7 @@ func (f *Replica) managed() bool {
 }
 
 // saveUnique saves the data to a file unless the primary is known to have all of it. After an error the data must not
-// be replaced, and the replica reports a fault. The caller must not hold the store or follower.step.
+// be replaced, and the replica reports a fault. The caller must not hold the store or Replica.Step.
 func (l *primaryLink) saveUnique(hello *psync.Hello, a *psync.Answer) error {
 	err := l.trySaveUnique(hello, a)
 	if err == nil || l.over() {
@@ -120,7 +120,7 @@ type discardedFile struct {
 	number int
 }
 
-// discardedFiles lists this server's copies, oldest first, and the temporary files that a crash has left of others.
+// discardedFiles lists this server's copies, oldest first, and the temporary files of copies interrupted by a crash.
 func (mgr *Manager) discardedFiles() (copies []discardedFile, incomplete []string, err error) {
 	own := mgr.data.OwnFile(DiscardedName)
 	dir, prefix := filepath.Dir(own), filepath.Base(own)+"-"

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// errReplicaFault ends a connection to the primary for a reason that has been logged already, and that fault returns.
+// errReplicaFault ends a connection to the primary for a reason that is already logged and that Fault returns.
 var errReplicaFault = errors.New("the replica has a fault")
 
 // Fault returns the one-line reason why this replica must not be promoted and is not ready: it could not apply a write,

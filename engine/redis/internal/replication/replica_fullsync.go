@@ -1,4 +1,4 @@
-// The full copy: all data of the primary takes the place of what is here.
+// Full sync on a replica: the primary's dataset replaces the local one.
 
 package replication
 
@@ -19,22 +19,22 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/persistence"
 )
 
-// fullSync is one. It is loaded beside the old data, which others are served from, and takes its place in one step. Only where there is no room for both does the old data
-// go first, and clients get -LOADING.
+// fullSync is one full sync. It loads into staging databases while clients are served from the old data, then swaps
+// atomically. Only if both datasets do not fit is the old one discarded first, and clients get -LOADING.
 type fullSync struct {
 	l      *primaryLink
 	hello  *psync.Hello
 	answer *psync.Answer
 	loader *snapshot.Loader
-	direct bool // the old data has gone
-	db     int  // that the stream is in; -1: it says so itself
+	direct bool // the old data has been discarded
+	db     int  // the stream's selected database; -1 if the stream selects one itself
 	file   *persistence.Received
 	resume func()
 }
 
 var errEmptyPrimary = errors.New("the primary is empty and has a different replication history, so the local data is kept. To discard it, set replica-accept-empty to yes, or send REPLICAOF to this server again")
 
-// fullResync receives all data, and has the change log go on at its offset.
+// fullResync receives the dataset and continues the change log at its offset.
 func (l *primaryLink) fullResync(conn *psync.Conn, a *psync.Answer, hello *psync.Hello) error {
 	l.total.Store(0)
 	l.from.Store(conn.Received())
@@ -71,7 +71,7 @@ func (l *primaryLink) fullResync(conn *psync.Conn, a *psync.Answer, hello *psync
 	return nil
 }
 
-// heartbeat shows the primary once a second that somebody is there, while it gets no acknowledgements.
+// heartbeat sends the primary a keepalive newline every second while no acknowledgements are sent.
 func (l *primaryLink) heartbeat(conn *psync.Conn, done <-chan struct{}) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -87,7 +87,7 @@ func (l *primaryLink) heartbeat(conn *psync.Conn, done <-chan struct{}) {
 	}
 }
 
-// receive loads the file that comes.
+// receive loads the incoming RDB file.
 func (c *fullSync) receive(t *psync.Transfer) error {
 	mgr := c.l.mgr
 	c.dropStaged()
@@ -112,7 +112,7 @@ func (c *fullSync) receive(t *psync.Transfer) error {
 	return nil
 }
 
-// onAux is asked before there are keys: used-mem is what they take where they come from.
+// onAux handles the auxiliary fields, which precede the keys. used-mem is the dataset's size on the primary.
 func (c *fullSync) onAux(name, value string) error {
 	if name == "redis-ver" || name == "valkey-ver" {
 		c.l.valkey = name == "valkey-ver"
@@ -133,7 +133,7 @@ func (c *fullSync) onAux(name, value string) error {
 	return c.discardOld("not enough memory for both datasets")
 }
 
-// discardOld throws the old data away before the new one is there.
+// discardOld discards the old data before the new data is loaded.
 func (c *fullSync) discardOld(why string) error {
 	mgr := c.l.mgr
 	if err := c.l.saveUnique(c.hello, c.answer); err != nil {
@@ -156,7 +156,7 @@ func (c *fullSync) discardOld(why string) error {
 	return nil
 }
 
-// abort removes what has come of a copy.
+// abort removes the partially received data.
 func (c *fullSync) abort() {
 	if c.file != nil {
 		c.file.Drop()
@@ -182,7 +182,7 @@ func (c *fullSync) dropStaged() {
 	t.Exclusive(t.DropBeside)
 }
 
-// install puts the copy in the place of the old data.
+// install replaces the old data with the received data.
 func (c *fullSync) install(hello *psync.Hello) error {
 	mgr, f := c.l.mgr, c.l.f
 	if err := c.allowed(hello); err != nil {
@@ -224,7 +224,8 @@ func (c *fullSync) install(hello *psync.Hello) error {
 	return nil
 }
 
-// allowed refuses a copy without any data where that is more likely an accident: a primary that has lost its own and starts faster than anybody notices.
+// allowed rejects an empty dataset that is probably an accident: a primary that lost its data and restarted before the
+// failure was detected.
 func (c *fullSync) allowed(hello *psync.Hello) error {
 	mgr, f := c.l.mgr, c.l.f
 	if c.direct || c.loader.Keys.Load() > 0 || c.answer.ID == hello.ID || mgr.settings.Bool("replica-accept-empty") || f.isRequested() {
@@ -237,7 +238,7 @@ func (c *fullSync) allowed(hello *psync.Hello) error {
 	return nil
 }
 
-// countDiscarded tells how much of this server's own history is lost, if it has been a primary.
+// countDiscarded records and logs how much of a former primary's own history is lost.
 func (c *fullSync) countDiscarded(hello *psync.Hello) {
 	f, end := c.l.f, c.l.mgr.Changes.End()
 	f.mu.Lock()

@@ -1,4 +1,4 @@
-// link: the connection to the primary, for as long as the server follows the same one. It is made again whenever it ends.
+// primaryLink: the connection to one primary, re-established whenever it fails.
 
 package replication
 
@@ -17,7 +17,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/psync"
 )
 
-// stage is how far a link is, in ROLE's words.
+// stage is the state of a link, as ROLE reports it.
 type stage int32
 
 const (
@@ -32,39 +32,39 @@ func (s stage) String() string {
 	return [...]string{"connect", "connecting", "handshake", "sync", "connected"}[s]
 }
 
-// primaryLink belongs to one goroutine, run; others read what is atomic, and end it.
+// primaryLink is owned by its run goroutine. Other goroutines only read the atomic fields and call end.
 type primaryLink struct {
 	mgr  *Manager
 	f    *Replica
 	host string
 	port int
 
-	failover bool        // the primary is asked to take over, and must go on with this server's data
-	outcome  func(error) // told once how the first attempt went; nil: nobody wants to know, and it is tried until it works
-	restore  bool        // the primary is a replica, from which this server gets its data back
-	own      bool        // the data was changed here until now, as a primary's
+	failover bool        // request the target's promotion; it must continue from this server's data
+	outcome  func(error) // called once with the result of the first attempt; nil: retry until success
+	restore  bool        // the source is a replica from which this server recovers its data
+	own      bool        // this server has been writing the data as a primary
 
-	before <-chan struct{} // the link before this one has ended; nil: there was none
+	before <-chan struct{} // closed when the previous link has ended; nil if there was none
 	quit   chan struct{}
 	ended  chan struct{}
 
 	state     atomic.Int32 // stage
 	conn      atomic.Pointer[psync.Conn]
-	id        atomic.Uint64               // of it, among the server's connections
-	ran       atomic.Pointer[engine.Conn] // counts the commands that came by it; there from stageConnected on
-	since     atomic.Int64                // when it went down, Unix ns
-	read      atomic.Uint64               // offset of what has come
-	total     atomic.Int64                // bytes of the full copy that comes, 0: not known
-	from      atomic.Int64                // what the connection had received when it began
-	receiving atomic.Bool                 // it does
+	id        atomic.Uint64               // client ID of the connection
+	ran       atomic.Pointer[engine.Conn] // counts the commands received; set from stageConnected on
+	since     atomic.Int64                // when the link went down, in Unix nanoseconds
+	read      atomic.Uint64               // offset received so far
+	total     atomic.Int64                // size of the incoming full sync; 0 if unknown
+	from      atomic.Int64                // bytes received on the connection before the transfer started
+	receiving atomic.Bool                 // a transfer is in progress
 
-	refusal atomic.Pointer[string] // why a full sync from this primary is refused; nil: it is not
-	valkey  bool                   // the last full sync was written by Valkey; belongs to the link's goroutine
+	refusal atomic.Pointer[string] // why a full sync from this primary is refused; nil if it is not
+	valkey  bool                   // the last full sync was written by Valkey; owned by the link's goroutine
 	repairs syncBackoff            // full syncs after writes that could not be applied
 
-	tries     int    // without success since the last one
-	ackWanted bool   // the primary wants to know the offset
-	lastError string // the last error in the log
+	tries     int    // consecutive failed attempts
+	ackWanted bool   // the primary has sent GETACK
+	lastError string // the last error logged
 }
 
 func (l *primaryLink) stage() stage { return stage(l.state.Load()) }
@@ -74,7 +74,7 @@ func (l *primaryLink) enter(s stage) {
 	l.f.inSync.Store(s == stageConnected)
 }
 
-// end has the link end soon. Nothing of the stream is applied after the follower's step has been held once.
+// end stops the link asynchronously. Once the caller has then acquired Replica.Step, no more of the stream is applied.
 func (l *primaryLink) end() {
 	close(l.quit)
 	if conn := l.conn.Load(); conn != nil {
@@ -93,10 +93,10 @@ func (l *primaryLink) over() bool {
 	}
 }
 
-// ErrSuperseded ends a link whose server follows somebody else by now, or nobody.
+// ErrSuperseded ends a link after the server has changed its primary or been promoted.
 var ErrSuperseded = errors.New("the server no longer replicates from this primary")
 
-// How long a link rests before it is made again: at first hardly, then twice as long each time. Some chance keeps replicas apart that have lost the same primary.
+// Bounds of the exponential reconnect backoff. Jitter spreads out replicas that lost the same primary.
 const (
 	minRetryDelay = 100 * time.Millisecond
 	maxRetryDelay = 10 * time.Second
@@ -132,7 +132,7 @@ func (l *primaryLink) run() {
 	l.reportOutcome(ErrSuperseded)
 }
 
-// repairDelay spaces out the full syncs of a replica that diverges again and again, since each one loads the primary.
+// repairDelay spaces out the full syncs of a replica that diverges repeatedly, since each one puts load on the primary.
 func (l *primaryLink) repairDelay() time.Duration {
 	if !l.f.hasDiverged() {
 		return 0
@@ -141,7 +141,7 @@ func (l *primaryLink) repairDelay() time.Duration {
 	return l.repairs.delay()
 }
 
-// reportOutcome tells whoever waits for a failover how it went.
+// reportOutcome reports the result to the caller that waits for a failover or a recovery.
 func (l *primaryLink) reportOutcome(err error) {
 	if l.outcome != nil {
 		l.outcome(err)
@@ -150,7 +150,7 @@ func (l *primaryLink) reportOutcome(err error) {
 	l.failover = false
 }
 
-// report writes an error to the log; the same one only now and then.
+// report logs an error, suppressing most repetitions.
 func (l *primaryLink) report(err error) {
 	text := err.Error()
 	if errors.Is(err, errReplicaFault) || text == l.lastError && l.tries%32 != 0 {
@@ -166,7 +166,8 @@ func (l *primaryLink) timeout() time.Duration {
 	return time.Duration(l.mgr.settings.Int("repl-timeout")) * time.Second
 }
 
-// endWith has whatever waits for the primary give up when the server stops, or follows somebody else: the connection is closed. release ends that.
+// endWith cancels ctx and closes the connection when the server stops or the link ends, which unblocks any wait for the
+// primary. release stops watching.
 func (l *primaryLink) endWith() (ctx context.Context, release func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	engine.Go("end of the link", l.mgr.log, func() {
@@ -184,7 +185,7 @@ func (l *primaryLink) endWith() (ctx context.Context, release func()) {
 	return ctx, cancel
 }
 
-// Connect makes a connection.
+// connect opens a connection, with TLS if it is configured.
 func (l *primaryLink) connect(ctx context.Context) (net.Conn, error) {
 	conn, err := l.mgr.host.Server().System().Dial(ctx, l.mgr.settings.Get("bind-source-addr"), l.address())
 	if err != nil || !l.mgr.settings.Bool("tls-replication") {
@@ -198,7 +199,7 @@ func (l *primaryLink) connect(ctx context.Context) (net.Conn, error) {
 	return secure, nil
 }
 
-// dial makes the connection that end closes.
+// dial opens the connection and stores it, so that end can close it.
 func (l *primaryLink) dial(ctx context.Context) (*psync.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, l.timeout())
 	defer cancel()
@@ -211,7 +212,7 @@ func (l *primaryLink) dial(ctx context.Context) (*psync.Conn, error) {
 		l.id.Store(s.NextID())
 	}
 	l.conn.Store(c)
-	if l.over() { // end may have come before it was there to be closed
+	if l.over() { // end may have run before the connection was stored
 		_ = c.Close()
 		return nil, ErrSuperseded
 	}
@@ -233,7 +234,7 @@ func (l *primaryLink) secure(ctx context.Context, conn net.Conn) (net.Conn, erro
 	return secure, secure.HandshakeContext(ctx)
 }
 
-// attempt makes the link and follows the primary until it ends, which is an error in any case.
+// attempt connects and replicates until the connection ends. It always returns an error.
 func (l *primaryLink) attempt() error {
 	l.enter(stageConnecting)
 	ctx, release := l.endWith()
@@ -250,7 +251,7 @@ func (l *primaryLink) attempt() error {
 	hello := psync.Hello{User: s.Get("masteruser"), Password: s.Get("masterauth"), Alternate: s.Get("masterauth-alternate"), Port: l.f.AnnouncedPort(), Address: s.Get("replica-announce-ip"), Failover: l.failover, Restore: l.restore,
 		Odd: func(what string) { l.mgr.log.Info("(Non critical) " + what) }}
 	if m := l.mgr.Group.Present(); m != nil {
-		hello.Address, hello.Port = m.Host(), m.Port() // by which the group knows this server
+		hello.Address, hello.Port = m.Host(), m.Port() // the address that identifies this server in the group
 	}
 	if l.f.inherits() && (!l.own || log.End() > 0) {
 		hello.ID, hello.Offset, hello.Ask = history.ID, log.End(), l.own || l.f.managed()
@@ -261,7 +262,7 @@ func (l *primaryLink) attempt() error {
 		hello.Proceed = func(a *psync.Answer) error { return l.saveUnique(&hello, a) }
 	}
 	a, err := conn.Greet(&hello)
-	if l.failover && err == nil { // it has taken over, also where it sends all data: there must not be two primaries
+	if l.failover && err == nil { // the target is promoted even if it requires a full sync; avoid split brain
 		l.reportOutcome(nil)
 	}
 	switch {
@@ -270,7 +271,7 @@ func (l *primaryLink) attempt() error {
 	case err == nil:
 		err = l.fullResync(conn, a, &hello)
 	}
-	if l.outcome != nil && err != nil { // what comes next is for who wanted it: by itself the link would be tried again, and ask for all data
+	if l.outcome != nil && err != nil { // the caller decides what happens next: an automatic retry would request a full sync
 		l.reportOutcome(err)
 		select {
 		case <-l.quit:
@@ -285,7 +286,7 @@ func (l *primaryLink) attempt() error {
 	return l.stream(conn)
 }
 
-// partialResync takes the stream up where it ended: +CONTINUE.
+// partialResync resumes the stream after +CONTINUE.
 func (l *primaryLink) partialResync(conn *psync.Conn, a *psync.Answer) error {
 	log := l.mgr.Changes.Log
 	former := log.History().ID
@@ -308,14 +309,14 @@ func (l *primaryLink) partialResync(conn *psync.Conn, a *psync.Answer) error {
 	return nil
 }
 
-// PrimaryConn is a connection to the primary, which may end at any time.
+// PrimaryConn is a connection to the primary, which may close at any time.
 type PrimaryConn struct {
 	*psync.Conn
-	ID  uint64       // among the server's connections
-	Ran *engine.Conn // counts the commands that came by it
+	ID  uint64       // client ID
+	Ran *engine.Conn // counts the commands received
 }
 
-// Conn is the connection while the link is up, nil on a primary.
+// Conn returns the connection to the primary, or nil if the link is down or this server is a primary.
 func (f *Replica) Conn() *PrimaryConn {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -1,4 +1,5 @@
-// ownKeys: what clients have written on a replica that lets them. The primary does not tell when these keys expire, so they are removed here.
+// LocalKeys: keys that clients wrote on a writable replica. The primary does not propagate their expiry, so they are
+// expired locally.
 
 package replication
 
@@ -10,8 +11,8 @@ import (
 )
 
 const (
-	localKeysPeriod = time.Second // how often they are looked at
-	localKeysBatch  = 256         // of them, then others get into the store
+	localKeysPeriod = time.Second // interval of the expiry scan
+	localKeysBatch  = 256         // keys scanned before the store is released
 )
 
 type localKey struct {
@@ -19,14 +20,14 @@ type localKey struct {
 	name string
 }
 
-// LocalKeys are those that may expire.
+// LocalKeys tracks the locally written keys that may have a TTL.
 type LocalKeys struct {
 	mu    sync.Mutex // taken with shards locked
 	names map[localKey]struct{}
-	timed bool // look will come
+	timed bool // Expire is scheduled
 }
 
-// Wrote notes the keys that a client has changed.
+// Wrote records the keys that a client has changed.
 func (o *LocalKeys) Wrote(mgr *Manager, db int, keys []core.Key) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -39,7 +40,7 @@ func (o *LocalKeys) Wrote(mgr *Manager, db int, keys []core.Key) {
 	o.schedule(mgr)
 }
 
-// schedule needs mu.
+// schedule starts the timer for Expire if needed. mu is held.
 func (o *LocalKeys) schedule(mgr *Manager) {
 	if !o.timed && len(o.names) > 0 {
 		o.timed = true
@@ -47,7 +48,7 @@ func (o *LocalKeys) schedule(mgr *Manager) {
 	}
 }
 
-// Expire removes those that have expired, and forgets those that do not expire. On a server that is a primary by now the store does all that.
+// Expire deletes expired keys and stops tracking keys without a TTL. After a promotion it leaves expiry to the store.
 func (o *LocalKeys) Expire(mgr *Manager) {
 	o.mu.Lock()
 	names := o.names
@@ -83,13 +84,13 @@ func (o *LocalKeys) Expire(mgr *Manager) {
 	o.schedule(mgr)
 }
 
-// expiresLater tells whether a key will expire later.
+// expiresLater reports whether a key exists and has a TTL. It deletes the key if it has expired.
 func (*LocalKeys) expiresLater(t *core.Tx, db int, k core.Key) bool {
 	t.Lock1(k)
 	defer t.Unlock()
 	it := t.Find(db, k)
 	if !it.Ok() {
-		t.Delete(db, k) // what has expired only is hidden from Find
+		t.Delete(db, k) // Find only hides an expired key
 	}
 	return it.Ok() && it.ExpireAt() != 0
 }

@@ -1,4 +1,4 @@
-// The primary's stream: read, applied to the data, and handed to the change log byte for byte.
+// The primary's stream: read, applied to the data, and appended to the change log byte for byte.
 
 package replication
 
@@ -27,7 +27,7 @@ func (l *primaryLink) stream(conn *psync.Conn) error {
 	}
 	l.ran.Store(s.to.From(conn.RemoteAddr()))
 	l.read.Store(pos)
-	if err := l.sendAck(conn); err != nil { // before anybody sees the link up: for the primary the replica is online from then on
+	if err := l.sendAck(conn); err != nil { // before the link is reported as up: this ACK puts the replica online on the primary
 		return err
 	}
 	l.enter(stageConnected)
@@ -53,7 +53,7 @@ func (l *primaryLink) stream(conn *psync.Conn) error {
 	}
 }
 
-// acknowledge tells the primary once a second how far the data is.
+// acknowledge sends the replication offset to the primary every second.
 func (l *primaryLink) acknowledge(conn *psync.Conn, done <-chan struct{}) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -76,18 +76,19 @@ func (l *primaryLink) sendAck(conn *psync.Conn) error {
 	return err
 }
 
-// Streamer brings the bytes of the stream to the data and to the change log. buf begins at pos: it keeps what is not done, also of a transaction that is not whole.
+// Streamer applies the stream and appends it to the change log. Buf starts at offset pos and holds the bytes not yet
+// applied, including an incomplete transaction.
 type Streamer struct {
 	l    *primaryLink
 	to   Applier
 	pos  uint64
 	Buf  []byte
-	fed  int // bytes of buf that the applier has
-	last int // bytes that were applied last
+	fed  int // bytes of Buf passed to the applier
+	last int // bytes applied in the last step
 	gaps []changelog.Gap
 }
 
-// Room is where the next bytes go.
+// Room returns the buffer space for the next read.
 func (s *Streamer) Room() []byte {
 	switch n := len(s.Buf); {
 	case n == 0 && changelog.Oversized(cap(s.Buf), s.last):
@@ -98,7 +99,7 @@ func (s *Streamer) Room() []byte {
 	return s.Buf[len(s.Buf):cap(s.Buf)]
 }
 
-// apply does what is whole.
+// apply applies the complete commands and transactions in Buf.
 func (s *Streamer) apply() error {
 	l := s.l
 	l.f.Step.Lock()
@@ -121,7 +122,7 @@ func (s *Streamer) apply() error {
 	return err
 }
 
-// seen is told of commands that are not about data.
+// seen is called for control commands, which change no data.
 func (s *Streamer) seen(words [][]byte) {
 	if len(words) > 1 && command.EqualFold(words[0], "replconf") && command.EqualFold(words[1], "getack") {
 		s.l.ackWanted = true

@@ -1,4 +1,4 @@
-// What outlives a restart: where the data lies in the history that it belongs to. Snapshots say so of themselves, as those of redis-server do.
+// Startup: restoring the replication position and the role. Snapshots record the position, as those of redis-server do.
 
 package replication
 
@@ -10,7 +10,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/snapshot"
 )
 
-// CurrentOrigin is where the data lies at this moment; known is false if nobody can tell. The store is held exclusively, and the follower's step.
+// CurrentOrigin returns the current replication position, or the zero value if it is unknown. The caller holds
+// Replica.Step, and the store exclusively.
 func (mgr *Manager) CurrentOrigin() (o snapshot.Origin) {
 	if mgr.Changes.isComplete() {
 		h := mgr.Changes.History()
@@ -20,7 +21,8 @@ func (mgr *Manager) CurrentOrigin() (o snapshot.Origin) {
 	return o
 }
 
-// ResumeHistory has the change log go on where the loaded data lies. A primary begins a new history there: replicas may have seen changes that were lost with its end.
+// ResumeHistory continues the change log at the position of the loaded data. A primary starts a new history there,
+// because replicas may have received changes that it lost when it stopped.
 func (mgr *Manager) ResumeHistory() {
 	o := &mgr.Origin
 	if !o.Known() {
@@ -39,7 +41,7 @@ func (mgr *Manager) ResumeHistory() {
 	}
 }
 
-// StartRole makes the server what it is to be, once the data is loaded.
+// StartRole assumes the configured role once the data is loaded.
 func (mgr *Manager) StartRole() error {
 	mgr.Replica.FindDiscarded()
 	if !mgr.StartsAsReplica() {
@@ -49,15 +51,15 @@ func (mgr *Manager) StartRole() error {
 	return mgr.followAtStart()
 }
 
-// StartsAsReplica tells whether the data may be another server's.
+// StartsAsReplica reports whether the server starts as a replica, so that its data may come from another server.
 func (mgr *Manager) StartsAsReplica() bool {
 	return mgr.settings.Get("replicaof") != "" || mgr.Group.On
 }
 
-// followAtStart begins to follow the primary that the settings name, or the server's group, once the data is loaded.
+// followAtStart starts replicating from the configured primary, or joins the group, once the data is loaded.
 func (mgr *Manager) followAtStart() error {
 	if mgr.Group.On {
-		mgr.markRestored(mgr.Origin.Known()) // that of a former primary has gone to its replicas
+		mgr.markRestored(mgr.Origin.Known()) // a former primary's data has been replicated
 		return mgr.joinGroup()
 	}
 	from := mgr.configuredPrimary("replicaof")
@@ -68,17 +70,18 @@ func (mgr *Manager) followAtStart() error {
 	return mgr.Replica.follow(from, false)
 }
 
-// configuredPrimary gives the server that a setting names, nil if that is empty.
+// configuredPrimary returns a link to the server that a setting names, or nil if the setting is empty.
 func (mgr *Manager) configuredPrimary(setting string) *primaryLink {
 	host, text, ok := strings.Cut(mgr.settings.Get(setting), " ")
 	if !ok {
 		return nil
 	}
-	port, _ := strconv.Atoi(text) // the setting has been checked
+	port, _ := strconv.Atoi(text) // the setting has been validated
 	return &primaryLink{host: host, port: port}
 }
 
-// markRestored takes note of where the data that a replica starts with comes from. elsewhere: others have it too, so it need not be kept when it is replaced.
+// markRestored records the origin of the data that a replica starts with. elsewhere means that other servers have it
+// too, so it need not be saved before it is replaced.
 func (mgr *Manager) markRestored(elsewhere bool) {
 	f := mgr.Replica
 	f.mu.Lock()

@@ -30,7 +30,7 @@ func (mgr *Manager) captureAux() (records []auxRecord) {
 	return records
 }
 
-// writeAux writes the records that stand before the keys, or those that stand after them.
+// writeAux writes the records that precede the keys, or those that follow them.
 func writeAux(w *rdb.FileWriter, records []auxRecord, afterKeys bool) {
 	for _, r := range records {
 		if r.afterKeys == afterKeys {
@@ -41,7 +41,7 @@ func writeAux(w *rdb.FileWriter, records []auxRecord, afterKeys bool) {
 	}
 }
 
-// AuxLoader collects the records of one file. Nothing changes before install, so a failed load leaves the state alone.
+// AuxLoader collects the records of one file. Nothing changes before Install, so a failed load has no effect.
 type AuxLoader struct {
 	table    *command.Table
 	server   *command.Server // nil if the file is only checked
@@ -75,7 +75,7 @@ func (l *AuxLoader) Install(tx *core.Tx) {
 	}
 }
 
-// EnterAndInstall is install for a caller that is not in the store.
+// EnterAndInstall is Install for a caller that does not hold the store.
 func (l *AuxLoader) EnterAndInstall() {
 	if len(l.installs) == 0 {
 		return

@@ -11,18 +11,19 @@ import (
 	"github.com/cachesrv/cachesrv/engine/changelog"
 )
 
-// Origin is where loaded data lies in the stream of changes; the zero value is data that says nothing of that. It belongs to who loads at the start.
+// Origin is the replication position of loaded data; the zero value means unknown. It is owned by the goroutine that
+// loads the data at startup.
 type Origin struct {
 	ID     string
 	Offset uint64
-	DB     int // of the stream there, -1 if it says so itself
+	DB     int // the stream's selected database; -1 if the stream selects one itself
 
-	Foreign bool // it was a replica's
+	Foreign bool // the data was saved by a replica
 
-	Was []changelog.Stretch // the histories before that
+	Was []changelog.Stretch // the previous histories
 }
 
-// ReadAux reads what a snapshot says of itself.
+// ReadAux reads one auxiliary field of a snapshot.
 func (o *Origin) ReadAux(name, value string) error {
 	switch name {
 	case "redis-ver", "valkey-ver": // another file begins
@@ -43,7 +44,8 @@ func (o *Origin) ReadAux(name, value string) error {
 
 func (o *Origin) Known() bool { return len(o.ID) == 40 }
 
-// formatHistories and parseStretches are the text for the histories before: an id and its end, one behind the other.
+// formatHistories encodes the previous histories as space-separated pairs of ID and end offset. parseHistories decodes
+// them.
 func formatHistories(was []changelog.Stretch) string {
 	var words []string
 	for _, s := range was {
@@ -66,7 +68,7 @@ func parseHistories(text string) (was []changelog.Stretch) {
 // noteMark begins the origin's note in a memo.
 const noteMark = "\r\n#AT:"
 
-// Note writes the origin down; "" if it is not known.
+// Note encodes the origin for a memo; "" if it is unknown.
 func (o Origin) Note() string {
 	if !o.Known() {
 		return ""
@@ -74,7 +76,7 @@ func (o Origin) Note() string {
 	return fmt.Sprintf("%s%s %d %d %t %s", noteMark, o.ID, o.Offset, o.DB, o.Foreign, formatHistories(o.Was))
 }
 
-// CutNote takes the note off the end of a memo.
+// CutNote parses and removes the note at the end of a memo.
 func CutNote(memo []byte) (rest []byte, o Origin) {
 	at := bytes.LastIndex(memo, []byte(noteMark))
 	if at < 0 {

@@ -1,4 +1,4 @@
-// The snapshot of some slots as commands, big collections in pieces: whoever takes it is never at one for long.
+// A snapshot of selected slots as commands. Large collections are split, so that no command blocks the target for long.
 
 package snapshot
 
@@ -9,7 +9,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 )
 
-// WriteSlots is writeCommands for some slots, without the functions. rest is called between pieces of the walk.
+// WriteSlots is WriteCommands for selected slots, without the functions. rest is called between batches of the scan.
 func (mgr *Manager) WriteSlots(ctx context.Context, w io.Writer, slots *core.Slots, rest, began func()) error {
 	s := &snapshotWriter{recordWriter: mgr.recordWriter(), slots: slots, rest: rest}
 	s.commands, s.pieces = true, true
@@ -19,7 +19,7 @@ func (mgr *Manager) WriteSlots(ctx context.Context, w io.Writer, slots *core.Slo
 // PiecesFrom is the size in bytes from which a value is migrated in pieces.
 const PiecesFrom = 64 << 10
 
-// inPieces writes a key so if it is big enough; false: it is not, or goes in one piece.
+// inPieces writes a large key as several commands. It returns false if the key is small or cannot be split.
 func (w *recordWriter) inPieces(it core.Item) bool {
 	return w.pieces && it.Bytes() >= PiecesFrom && w.c.WritePieces(&w.Writer, it)
 }
