@@ -220,23 +220,23 @@ func (mgr *Manager) SendFinalGetAck() (end uint64) {
 // awaitCandidate waits for a replica to catch up. Writes are paused, so the stream ends with the GETACK. The replica
 // must have read that too, or it would be behind this server after its promotion.
 func (mgr *Manager) awaitCandidate(w failoverOptions) (l *ReplicaLink, why string) {
-	answers := map[*ReplicaLink]int64{}
+	ackCounts := map[*ReplicaLink]int64{}
 	for _, l := range mgr.Primary.Online() {
-		answers[l] = l.ackCount.Load()
+		ackCounts[l] = l.ackCount.Load()
 	}
-	question := mgr.Changes.End()
+	getAckOffset := mgr.Changes.End()
 	end := mgr.SendFinalGetAck()
 	// redis-server replies with its offset before the GETACK, which a periodic ACK may also have just reported. Only
 	// the second such ACK is known to be the reply.
 	has := func(l *ReplicaLink) bool {
-		before, known := answers[l]
-		return l.AckedOffset() >= end || known && l.AckedOffset() >= question && l.ackCount.Load() >= before+2
+		before, known := ackCounts[l]
+		return l.AckedOffset() >= end || known && l.AckedOffset() >= getAckOffset && l.ackCount.Load() >= before+2
 	}
-	var late <-chan time.Time
+	var timedOut <-chan time.Time
 	if w.timeout > 0 {
 		timer := time.NewTimer(w.timeout)
 		defer timer.Stop()
-		late = timer.C
+		timedOut = timer.C
 	}
 	tick := time.NewTicker(catchUpPoll)
 	defer tick.Stop()
@@ -250,7 +250,7 @@ func (mgr *Manager) awaitCandidate(w failoverOptions) (l *ReplicaLink, why strin
 		case <-tick.C:
 		case why := <-mgr.Primary.Failover.abort:
 			return nil, why
-		case <-late:
+		case <-timedOut:
 			if w.force {
 				return w.target, ""
 			}

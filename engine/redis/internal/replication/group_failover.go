@@ -25,11 +25,11 @@ const (
 // FAILOVER [TO host port] [TIMEOUT milliseconds]
 func cmdGroupFAILOVER(c Request) error {
 	s := command.Scanner{Args: c.Args[1:]}
-	to, patience := "", failoverTimeout
+	to, timeout := "", failoverTimeout
 	for s.More() {
 		if v, is := s.Option("timeout"); is {
 			ms := s.Integer(v, command.ErrNotInt)
-			if patience = command.Milliseconds(ms); s.Err == nil && ms <= 0 {
+			if timeout = command.Milliseconds(ms); s.Err == nil && ms <= 0 {
 				s.Fail(errFailoverTimeout)
 			}
 		} else if len(s.Args) > 2 && s.Word("to") {
@@ -52,7 +52,7 @@ func cmdGroupFAILOVER(c Request) error {
 	case !c.mgr.Primary.Failover.Begin():
 		return ErrFailoverRuns
 	}
-	if !c.mgr.data.Start("failover", func() { _ = c.mgr.HandOver(to, patience, nil) }) {
+	if !c.mgr.data.Start("failover", func() { _ = c.mgr.HandOver(to, timeout, nil) }) {
 		c.mgr.Primary.Failover.end()
 		return engine.ErrStopped
 	}
@@ -62,7 +62,7 @@ func cmdGroupFAILOVER(c Request) error {
 
 // HandOver transfers the primary role. The caller has called Primary.Failover.Begin. force, if not nil, is called when
 // no replica catches up in time.
-func (mgr *Manager) HandOver(to string, patience time.Duration, force func() error) error {
+func (mgr *Manager) HandOver(to string, timeout time.Duration, force func() error) error {
 	defer mgr.Primary.Failover.end()
 	begin := time.Now()
 	mgr.pauseWrites(true)
@@ -73,7 +73,7 @@ func (mgr *Manager) HandOver(to string, patience time.Duration, force func() err
 	if m == nil {
 		return errNoQuorum
 	}
-	err := m.HandOver(to, patience)
+	err := m.HandOver(to, timeout)
 	if err != nil && force != nil {
 		err = force()
 	}

@@ -158,11 +158,11 @@ func (r *Primary) run() {
 
 // tick performs the maintenance that runs every second.
 func (r *Primary) tick() {
-	patience := time.Duration(r.mgr.settings.Int("repl-timeout")) * time.Second
+	timeout := time.Duration(r.mgr.settings.Int("repl-timeout")) * time.Second
 	links := r.links()
 	r.times.note(r.mgr.Changes.End(), r.mgr.clock())
 	for _, l := range links {
-		l.checkTimeout(patience)
+		l.checkTimeout(timeout)
 	}
 	period := time.Duration(r.mgr.settings.Int("repl-ping-replica-period")) * time.Second
 	if len(links) > 0 && time.Since(r.pinged) >= period-replicaTick/2 && r.mgr.Changes.Say([]byte("PING")) {

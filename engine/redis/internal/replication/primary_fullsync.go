@@ -112,14 +112,14 @@ func (r *Primary) nextSync() (left time.Duration, any bool) {
 			continue
 		}
 		any = true
-		rest := r.backoffOf(l)
-		if rest == 0 {
+		backoff := r.backoffOf(l)
+		if backoff == 0 {
 			ready++
 		}
-		if form := r.form(l); form.inOnePiece || form.filtered {
-			left = min(left, rest)
+		if form := r.form(l); form.viaFile || form.filtered {
+			left = min(left, backoff)
 		} else {
-			left = min(left, max(rest, delay-time.Since(l.since)))
+			left = min(left, max(backoff, delay-time.Since(l.since)))
 		}
 	}
 	if most > 0 && ready >= most {
@@ -156,7 +156,7 @@ func (r *Primary) noteSync(l *ReplicaLink) {
 
 // syncForm is the format of a full sync. Replicas with the same form share a snapshot.
 type syncForm struct {
-	inOnePiece          bool // via a file: the replica needs the length, or repl-diskless-sync is off
+	viaFile             bool // via a file: the replica needs the length, or repl-diskless-sync is off
 	filtered, functions bool // see Handshake
 	dialect             dialect
 }
@@ -187,7 +187,7 @@ func (r *Primary) sync() error {
 		switch {
 		case err != nil:
 			l.conn.Kill(err.Error())
-		case form.inOnePiece:
+		case form.viaFile:
 			r.mgr.log.Info("Synchronization with replica succeeded", "replica", l.name())
 			l.online()
 		}
@@ -241,7 +241,7 @@ func (p *syncPass) begin() {
 			head = fmt.Sprintf("+FULLRESYNC %s %d\r\n", id, end)
 		}
 		phase := phaseWriting
-		if !p.form.inOnePiece {
+		if !p.form.viaFile {
 			head += "$EOF:" + p.mark + "\r\n"
 			phase = phaseSending
 		}
@@ -260,7 +260,7 @@ func (p *syncPass) send() error {
 			l.bulk.Close()
 		}
 	}()
-	if p.form.inOnePiece {
+	if p.form.viaFile {
 		return p.sendFile()
 	}
 	raw := make([]byte, 20)

@@ -274,7 +274,7 @@ func (l *ReplicaLink) sinceAck(now time.Duration) time.Duration {
 
 // checkTimeout closes a silent link, and sends a keepalive to a replica that waits for its snapshot. A loading replica
 // sends newlines.
-func (l *ReplicaLink) checkTimeout(patience time.Duration) {
+func (l *ReplicaLink) checkTimeout(timeout time.Duration) {
 	if l.heartbeat() {
 		return
 	}
@@ -283,7 +283,7 @@ func (l *ReplicaLink) checkTimeout(patience time.Duration) {
 	}
 	if l.Phase.Load() == phaseSending {
 		l.silentSince = time.Now() // the sender of the snapshot has its own timeout
-	} else if time.Since(l.silentSince) > patience {
+	} else if time.Since(l.silentSince) > timeout {
 		l.mgr.log.Warn("Disconnecting timedout replica", "replica", l.name())
 		l.conn.Kill("no acknowledgement for repl-timeout")
 		return

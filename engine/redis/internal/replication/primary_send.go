@@ -28,20 +28,20 @@ func (c Request) sendSnapshot() error {
 	c.Conn.SetClass(engine.Replica)
 	c.Conn.SetIdleExempt(true)
 	c.client().StopReading()
-	mgr, conn, of := c.mgr, c.Conn, c.handshake
-	if !mgr.data.StartLowPriority("snapshot to a client", func() { mgr.send(conn, of) }) {
+	mgr, conn, handshake := c.mgr, c.Conn, c.handshake
+	if !mgr.data.StartLowPriority("snapshot to a client", func() { mgr.send(conn, handshake) }) {
 		return engine.ErrStopped
 	}
 	return nil
 }
 
-func (mgr *Manager) send(conn *engine.Conn, of Handshake) {
-	beat := time.Duration(mgr.settings.Int("repl-ping-replica-period")) * time.Second
-	if err := mgr.AwaitSending(persistence.SendJob, conn, beat); err != nil {
+func (mgr *Manager) send(conn *engine.Conn, handshake Handshake) {
+	keepalive := time.Duration(mgr.settings.Int("repl-ping-replica-period")) * time.Second
+	if err := mgr.AwaitSending(persistence.SendJob, conn, keepalive); err != nil {
 		conn.Kill(err.Error())
 		return
 	}
-	err := engine.Catch("snapshot to a client", mgr.log, func() error { return mgr.sendNow(conn, of) })
+	err := engine.Catch("snapshot to a client", mgr.log, func() error { return mgr.sendNow(conn, handshake) })
 	mgr.data.Finish()
 	if err != nil {
 		mgr.log.Warn("Cannot send a snapshot to a client", "client", command.Addr(conn.Remote()), "error", err)
@@ -53,9 +53,9 @@ func (mgr *Manager) send(conn *engine.Conn, of Handshake) {
 }
 
 // AwaitSending waits until the job may run, sending keepalive newlines to the client meanwhile.
-func (mgr *Manager) AwaitSending(job persistence.Job, conn *engine.Conn, beat time.Duration) error {
+func (mgr *Manager) AwaitSending(job persistence.Job, conn *engine.Conn, keepalive time.Duration) error {
 	for {
-		ctx, cancel := context.WithTimeout(context.Background(), beat)
+		ctx, cancel := context.WithTimeout(context.Background(), keepalive)
 		err := mgr.data.Await(ctx, job)
 		cancel()
 		switch {
@@ -68,11 +68,11 @@ func (mgr *Manager) AwaitSending(job persistence.Job, conn *engine.Conn, beat ti
 }
 
 // sendNow sends the snapshot between two random EOF marks, or via a file if the client needs the length in advance.
-func (mgr *Manager) sendNow(conn *engine.Conn, of Handshake) error {
+func (mgr *Manager) sendNow(conn *engine.Conn, handshake Handshake) error {
 	to := mgr.Bulk(conn)
 	defer to.Close()
-	if !of.eofMark {
-		return mgr.sendViaFile(func(f io.Writer) error { return mgr.writeFor(of, f) }, to)
+	if !handshake.eofMark {
+		return mgr.sendViaFile(func(f io.Writer) error { return mgr.writeFor(handshake, f) }, to)
 	}
 	raw := make([]byte, 20)
 	if _, err := rand.Read(raw); err != nil {
@@ -82,7 +82,7 @@ func (mgr *Manager) sendNow(conn *engine.Conn, of Handshake) error {
 	if _, err := to.Write([]byte("$EOF:" + mark + "\r\n")); err != nil {
 		return err
 	}
-	if err := mgr.writeFor(of, to); err != nil {
+	if err := mgr.writeFor(handshake, to); err != nil {
 		return err
 	}
 	_, err := to.Write([]byte(mark))
@@ -90,9 +90,9 @@ func (mgr *Manager) sendNow(conn *engine.Conn, of Handshake) error {
 }
 
 // writeFor writes the snapshot that a client requested.
-func (mgr *Manager) writeFor(of Handshake, to io.Writer) error {
-	if !of.filtered {
-		return mgr.snapshots.Write(context.Background(), to, snapshot.Options{Format: mgr.dialectOf(of, 0).format()}, nil)
+func (mgr *Manager) writeFor(handshake Handshake, to io.Writer) error {
+	if !handshake.filtered {
+		return mgr.snapshots.Write(context.Background(), to, snapshot.Options{Format: mgr.dialectOf(handshake, 0).format()}, nil)
 	}
-	return mgr.snapshots.WriteFiltered(to, of.functions)
+	return mgr.snapshots.WriteFiltered(to, handshake.functions)
 }

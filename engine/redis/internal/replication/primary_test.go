@@ -99,7 +99,7 @@ func TestReplicationLag(t *testing.T) {
 }
 
 // TestFullSyncBackoff checks that repeated full syncs delay a replica, but never a backup tool such as redis-cli --rdb.
-func TestRestAfterFullSyncs(t *testing.T) {
+func TestFullSyncBackoff(t *testing.T) {
 	r := &Primary{backoffs: map[string]syncBackoff{}}
 	for port, waits := range map[int]bool{0: false, 6380: true} {
 		l := &ReplicaLink{conn: &engine.Conn{}, Handshake: Handshake{Port: port}}

@@ -121,10 +121,10 @@ func (l *primaryLink) run() {
 		}
 		l.enter(stageConnect)
 		l.report(err)
-		rest := min(minRetryDelay<<min(l.tries, 10), maxRetryDelay)
+		backoff := min(minRetryDelay<<min(l.tries, 10), maxRetryDelay)
 		l.tries++
 		select {
-		case <-time.After(max(rest/2+rand.N(rest), l.repairDelay())):
+		case <-time.After(max(backoff/2+rand.N(backoff), l.repairDelay())):
 		case <-l.quit:
 		case <-l.mgr.data.Stopping():
 		}

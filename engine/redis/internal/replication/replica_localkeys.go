@@ -22,9 +22,9 @@ type localKey struct {
 
 // LocalKeys tracks the locally written keys that may have a TTL.
 type LocalKeys struct {
-	mu    sync.Mutex // taken with shards locked
-	names map[localKey]struct{}
-	timed bool // Expire is scheduled
+	mu        sync.Mutex // taken with shards locked
+	names     map[localKey]struct{}
+	scheduled bool // Expire is scheduled
 }
 
 // Wrote records the keys that a client has changed.
@@ -42,8 +42,8 @@ func (o *LocalKeys) Wrote(mgr *Manager, db int, keys []core.Key) {
 
 // schedule starts the timer for Expire if needed. mu is held.
 func (o *LocalKeys) schedule(mgr *Manager) {
-	if !o.timed && len(o.names) > 0 {
-		o.timed = true
+	if !o.scheduled && len(o.names) > 0 {
+		o.scheduled = true
 		time.AfterFunc(localKeysPeriod, func() { mgr.data.Start("expiry of a replica's own keys", func() { o.Expire(mgr) }) })
 	}
 }
@@ -80,7 +80,7 @@ func (o *LocalKeys) Expire(mgr *Manager) {
 		}
 		names[k] = struct{}{}
 	}
-	o.names, o.timed = names, false
+	o.names, o.scheduled = names, false
 	o.schedule(mgr)
 }
 

@@ -39,8 +39,8 @@ func (l *primaryLink) stream(conn *psync.Conn) error {
 		if n > 0 {
 			s.Buf = s.Buf[:len(s.Buf)+n]
 			l.read.Add(uint64(n))
-			if wrong := s.apply(); wrong != nil {
-				return wrong
+			if applyErr := s.apply(); applyErr != nil {
+				return applyErr
 			}
 			if l.tries = 0; l.ackWanted {
 				l.ackWanted = false
