@@ -1,4 +1,4 @@
-// Where a node is, for clients and for other nodes.
+// The addresses that a node announces to clients and to other nodes.
 
 package clusternode
 
@@ -17,7 +17,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 )
 
-// fillAddress says where others reach this node.
+// fillAddress sets this node's announced addresses and ports in o.
 func (n *Node) fillAddress(o *member.Options) error {
 	s := n.settings
 	first := func(names ...string) int {
@@ -53,7 +53,8 @@ func (n *Node) fillAddress(o *member.Options) error {
 	return nil
 }
 
-// locate is where others reach this node: where the settings say, or where others have found it before, or an address of its own, which may be another one by now.
+// locate returns the host to announce: cluster-announce-ip, else the host at which other nodes reached this one before,
+// else a local address, which may have changed since the last call.
 func (n *Node) locate(others []string) string {
 	s := n.settings
 	if host := s.Get("cluster-announce-ip"); host != "" {
@@ -65,7 +66,8 @@ func (n *Node) locate(others []string) string {
 	return member.OwnHost(n.listen(), others)
 }
 
-// listen is where the control port is open: wherever bind says, or only for this machine while protected mode lets no other one in to the data either.
+// listen returns the bind addresses of the control port: those of the bind setting, or only loopback while protected
+// mode also rejects remote clients.
 func (n *Node) listen() []string {
 	s := n.settings
 	hosts := strings.Fields(s.Get("bind"))
@@ -75,13 +77,14 @@ func (n *Node) listen() []string {
 	return hosts
 }
 
-// hostFile says where others have found this node: the host, and ownHost if that was an address of this machine then.
+// hostFile stores the host at which other nodes reached this one, followed by ownHost if it was a local address at the
+// time.
 const (
 	hostFile = "host"
 	ownHost  = "own"
 )
 
-// savedHost is where others have found this node, "" if nobody has, or the machine has another address by now.
+// savedHost returns the host from hostFile, or "" if there is none or it is no longer a local address.
 func (n *Node) savedHost() string {
 	text, _ := os.ReadFile(filepath.Join(n.dir, hostFile))
 	words := strings.Fields(string(text))
@@ -99,14 +102,16 @@ func (n *Node) saveHost(host string) error {
 	return errors.Join(os.MkdirAll(n.dir, 0o700), os.WriteFile(filepath.Join(n.dir, hostFile), []byte(text+"\n"), 0o600))
 }
 
-// foundAt takes note of where others find this node: it can only guess, where it listens at several addresses and nobody says so.
+// foundAt records the host at which another node reached this one. A node that listens on several addresses and has
+// none configured can otherwise only guess.
 func (n *Node) foundAt(host string) {
 	if n.describeSelf().Alone {
 		n.setHost(host)
 	}
 }
 
-// setHost has this node tell the others that it is at a host, unless the settings say where it is. Its address may have changed since it was last told.
+// setHost announces host as this node's address, unless cluster-announce-ip is set. The address may have changed since
+// the last announcement.
 func (n *Node) setHost(host string) {
 	m := n.repl.Group.Present()
 	if m == nil || net.ParseIP(host) == nil || n.settings.Get("cluster-announce-ip") != "" || m.Host() == host {
@@ -118,7 +123,7 @@ func (n *Node) setHost(host string) {
 	m.Move(func(o *group.Member) { o.Host = host })
 }
 
-// announceAddress tells the others of addresses that the settings have changed.
+// announceAddress announces this node's addresses after a change of the settings.
 func (n *Node) announceAddress() {
 	m := n.repl.Group.Present()
 	if m == nil {
@@ -134,10 +139,10 @@ func (n *Node) announceAddress() {
 	})
 }
 
-// announceTimeout is for how long CONFIG SET waits until the nodes know of another address.
+// announceTimeout is how long CONFIG SET waits for a new address to be committed.
 const announceTimeout = time.Second
 
-// AwaitAnnouncement waits until the nodes know this one to be where the settings say.
+// AwaitAnnouncement waits until the cluster state has this node's configured addresses.
 func (n *Node) AwaitAnnouncement() {
 	o := &member.Options{Door: int(n.settings.Int("cluster-port"))}
 	if n.fillAddress(o) != nil {
@@ -151,7 +156,7 @@ func (n *Node) AwaitAnnouncement() {
 	}
 }
 
-// linkPort is the port at which a node that clients reach at host:port serves its replicas.
+// linkPort returns the replication port of the node whose client address is host:port.
 func (n *Node) linkPort(host string, port int) int {
 	if n.settings.Bool("tls-replication") {
 		for _, m := range n.state().Members() {
@@ -163,5 +168,5 @@ func (n *Node) linkPort(host string, port int) int {
 	return port
 }
 
-// addresses of the control ports of nodes.
+// controlOf formats the address of a node's control port.
 func controlOf(host string, port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }

@@ -1,4 +1,4 @@
-// The subcommands of CLUSTER that change the cluster. They answer when the change is agreed on, and this node obeys it.
+// The CLUSTER subcommands that change the cluster. They reply once the change is committed and applied on this node.
 
 package clusternode
 
@@ -35,7 +35,7 @@ var (
 	errNoTimeout    error = command.ReplyError("ERR Missing timeout value")
 )
 
-// change is alter for one entry of the log about this node.
+// change commits one Raft log entry about this node and replies.
 func (c Request) change(action group.Action, peer string, slots cluster.Ranges, everywhere bool) error {
 	n := c.node
 	return c.Commit(func() error {
@@ -51,7 +51,7 @@ func slotNumber(word []byte) (int, error) {
 	return int(slot), nil
 }
 
-// slotWords reads slots, or pairs of first and last, each of them once.
+// parseSlots parses slots, or pairs of first and last slot, and rejects duplicates.
 func (c Request) slotWords(pairs bool) (cluster.Ranges, error) {
 	var set core.Slots
 	words := c.Args[2:]
@@ -93,7 +93,7 @@ func (c Request) assignSlots(action group.Action, pairs bool) error {
 	switch {
 	case action == cluster.AddSlots && r.Shard != nil && !r.IsPrimary:
 		return errReplicaSlots
-	case action == cluster.DelSlots && (c.Multi == nil || !c.Multi.Running): // in a transaction redis-cli --cluster fix takes a slot so, whoever has it
+	case action == cluster.DelSlots && (c.Multi == nil || !c.Multi.Running): // redis-cli --cluster fix uses a transaction to take over a slot from any owner
 		if slots = r.mayFree(slots); len(slots) == 0 {
 			c.OK()
 			return nil
@@ -102,7 +102,8 @@ func (c Request) assignSlots(action group.Action, pairs bool) error {
 	return c.change(action, "", slots, true)
 }
 
-// mayFree leaves those of some slots that no other node is serving. In the original, DELSLOTS has a node forget for a moment who serves a slot, and that one goes on.
+// releasable filters out the slots that another live node serves. In Redis, DELSLOTS only makes a node briefly forget a
+// slot's owner, which continues to serve it.
 func (r *Routes) mayFree(slots cluster.Ranges) cluster.Ranges {
 	set := slots.Set()
 	for _, sh := range r.state.Shards {
@@ -138,7 +139,7 @@ func cmdCLUSTERFLUSHSLOTS(c Request) error {
 	return c.change(cluster.DelSlots, "", cluster.RangesOf(&r.Shard.Slots), true)
 }
 
-// setslotWords are the words of a request without TIMEOUT. ms is the timeout, 0 for no limit, -1 if none is given.
+// setslotArgs returns the arguments without TIMEOUT. ms is the timeout: 0 for no limit, -1 if absent.
 func (c Request) setslotWords() (words [][]byte, ms int64, err error) {
 	n := len(c.Args) - 2
 	if n >= 3 && command.EqualFold(c.Args[n+1], "timeout") {
@@ -161,7 +162,7 @@ func (c Request) awaitReplicas(ms int64) (err error) {
 	wait := func() {
 		began, pos := time.Now(), node.repl.Changes.End()
 		node.repl.Primary.RequestAcks(pos)
-		behind := func(l *replication.ReplicaLink) bool { return l.Handshake.Port != 0 && l.AckedOffset() <= pos } // the question lies after pos
+		behind := func(l *replication.ReplicaLink) bool { return l.Handshake.Port != 0 && l.AckedOffset() <= pos } // the GETACK comes after pos
 		for ; slices.ContainsFunc(node.repl.Primary.Online(), behind); time.Sleep(time.Millisecond) {
 			if ms > 0 && time.Since(began).Milliseconds() >= ms || c.Conn.Killed() || node.data.Closing() {
 				err = replication.ErrFewReplicas
@@ -189,7 +190,7 @@ func cmdCLUSTERSETSLOT(c Request) error {
 	r := c.node.Routes.Load()
 	slot, err := slotNumber(words[2])
 	if r.Shard != nil && !r.IsPrimary {
-		if err == nil && len(words) == 5 && command.EqualFold(words[3], "node") && r.agrees(slot, string(words[4])) { // tools tell every node, and this one may have lost its last slot meanwhile
+		if err == nil && len(words) == 5 && command.EqualFold(words[3], "node") && r.agrees(slot, string(words[4])) { // tools send this to every node, and this one may have lost its last slot meanwhile
 			c.OK()
 			return nil
 		}
@@ -235,7 +236,7 @@ func cmdCLUSTERSETSLOT(c Request) error {
 		return command.Errorf("ERR Can't assign hashslot %d to a different node while I still hold keys for this hash slot.", slot)
 	}
 	n := c.node
-	if r.agrees(slot, peer) { // tools tell every node
+	if r.agrees(slot, peer) { // tools send this to every node
 		n.unmark(slot)
 		c.OK()
 		return nil
@@ -252,7 +253,8 @@ func cmdCLUSTERSETSLOT(c Request) error {
 	})
 }
 
-// checkSlotEmpty gives an error if the shard that serves a slot still has keys there, which would go. Tools that know of one database alone move only those of that.
+// checkSlotEmpty returns an error if the shard that owns a slot still has keys in it, which would be lost. Tools that
+// are unaware of multiple databases migrate the keys of only one.
 func (n *Node) checkSlotEmpty(owner *cluster.Shard, slot int) error {
 	m := n.repl.Group.Present()
 	if n.store.Databases() == 1 || owner == nil || owner.Lead() == nil || owner.Leads(n.self()) || m == nil {
@@ -286,7 +288,7 @@ func cmdCLUSTERMEET(c Request) error {
 	}
 	return c.Commit(func() error {
 		err := c.node.meet(host, int(control))
-		if errors.Is(err, errNotJoined) { // tools take an error for the end of it, and the original does not wait at all
+		if errors.Is(err, errNotJoined) { // tools treat an error as fatal, and Redis does not wait at all
 			c.node.log.Warn("CLUSTER MEET: the other node has not joined yet; retrying in the background", "node", host, "port", port)
 			return nil
 		}
@@ -300,7 +302,7 @@ func cmdCLUSTERFORGET(c Request) error {
 	id := string(c.Args[2])
 	_, m := r.state.Find(id)
 	switch {
-	case m == nil && !slices.Contains(r.state.Gone, id): // tools tell every node
+	case m == nil && !slices.Contains(r.state.Gone, id): // tools send this to every node
 		return command.Errorf("ERR Unknown node %s", id)
 	case id == c.node.self():
 		return errForgetSelf
@@ -336,7 +338,7 @@ func cmdCLUSTERREPLICATE(c Request) error {
 	return c.change(cluster.Replicate, id, nil, true)
 }
 
-// detachReplica makes an empty primary of a replica.
+// detachReplica turns a replica into an empty primary.
 func (c Request) detachReplica(r *Routes) error {
 	n := c.node
 	switch {
@@ -377,7 +379,7 @@ func cmdCLUSTERSETCONFIGEPOCH(c Request) error {
 	case !c.node.describeSelf().Alone:
 		return command.ReplyError("ERR The user can assign a config epoch only when the node does not know any other node.")
 	}
-	c.OK() // the cluster counts its epochs by itself, and never has one twice
+	c.OK() // the cluster assigns epochs automatically, and they are always unique
 	return nil
 }
 
@@ -393,7 +395,7 @@ func cmdCLUSTERBUMPEPOCH(c Request) error {
 
 // CLUSTER SAVECONFIG
 func cmdCLUSTERSAVECONFIG(c Request) error {
-	c.OK() // what is agreed on is on the disk before anybody obeys it
+	c.OK() // committed state is on disk before any node applies it
 	return nil
 }
 

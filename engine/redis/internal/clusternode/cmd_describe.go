@@ -1,4 +1,4 @@
-// How a cluster describes itself to clients and tools.
+// The CLUSTER subcommands that describe the topology to clients and tools.
 
 package clusternode
 
@@ -15,7 +15,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-// nodeLine is a node's line in CLUSTER NODES.
+// nodeLine writes a node's line of CLUSTER NODES.
 func (c Request) nodeLine(b *strings.Builder, r *Routes, sh *cluster.Shard, m *group.Member) {
 	control := m.Control
 	if control == 0 && !m.Lost() {
@@ -73,7 +73,8 @@ func (c Request) nodeLine(b *strings.Builder, r *Routes, sh *cluster.Shard, m *g
 	b.WriteByte('\n')
 }
 
-// lastHeard gives, in Unix milliseconds, since when a node has owed an answer, and when it was last known to be well: the nodes vouch for each other, so that is when this one last heard of all that is agreed.
+// lastHeard returns a node's ping-sent and pong-received times, in Unix milliseconds. Failures are recorded in the
+// cluster state, so any other node was healthy when this one last knew its state to be current.
 func (n *Node) lastHeard(id string) (asked, heard int64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -92,7 +93,7 @@ func (n *Node) lastHeard(id string) (asked, heard int64) {
 func cmdCLUSTERNODES(c Request) error {
 	r := c.node.Routes.Load()
 	var b strings.Builder
-	if r.Shard == nil { // it is joining, or has been forgotten
+	if r.Shard == nil { // this node is joining, or has been forgotten
 		fmt.Fprintf(&b, "%s :%d@%d myself,master - 0 0 0 connected\n", c.node.self(), c.node.settings.Int("port"), member.ControlPort(int(c.node.settings.Int("port"))))
 	} else {
 		for _, sh := range r.state.Shards {
@@ -145,7 +146,7 @@ func cmdCLUSTERSLOTS(c Request) error {
 	return nil
 }
 
-// slotRange is one entry of CLUSTER SLOTS: the primary comes first, and replicas that could not answer do not come.
+// slotRange writes one entry of CLUSTER SLOTS: the primary first, then the replicas that are up and in sync.
 func (c Request) slotRange(r *Routes, sh *cluster.Shard, first, last int) {
 	p := sh.Lead()
 	list := []*group.Member{p}
@@ -171,7 +172,7 @@ func (c Request) slotRange(r *Routes, sh *cluster.Shard, first, last int) {
 	}
 }
 
-// otherNames are a node's names beside the preferred one.
+// extraEndpoints writes a node's endpoints other than the preferred one.
 func (c Request) otherNames(m *group.Member) {
 	var facts []string
 	preferred := c.node.settings.Get("cluster-preferred-endpoint-type")
@@ -250,7 +251,8 @@ func (c Request) shardNode(r *Routes, sh *cluster.Shard, m *group.Member) {
 	}
 }
 
-// lacksQuorum tells whether nothing can be decided, as far as this node knows: whoever fails now has no successor, and whoever has failed may count as well.
+// lacksQuorum reports whether, as far as this node knows, the cluster cannot commit. No failover is possible then, and
+// failed nodes may still be listed as healthy.
 func (n *Node) lacksQuorum() bool {
 	m := n.repl.Group.Present()
 	return m != nil && time.Since(m.Touched()) > n.nodeTimeout()
@@ -296,7 +298,7 @@ func cmdCLUSTERINFO(c Request) error {
 	line("cluster_stats_messages_sent", 0)
 	line("cluster_stats_messages_received", 0)
 	line("total_cluster_links_buffer_limit_exceeded", 0)
-	if m := c.node.repl.Group.Present(); m != nil { // as valkey says it
+	if m := c.node.repl.Group.Present(); m != nil { // in Valkey's format
 		leader := m.Leader()
 		line("cluster_raft_role", map[bool]string{true: "leader", false: "follower"}[leader == c.node.self()])
 		line("cluster_raft_leader", leader)
@@ -327,7 +329,7 @@ func cmdCLUSTERLINKS(c Request) error {
 		c.BulkString("events")
 		c.BulkString("r")
 		c.BulkString("send-buffer-allocated")
-		c.Integer(0) // who sends waits until the kernel has taken it
+		c.Integer(0) // senders block until the kernel has accepted the data
 		c.BulkString("send-buffer-used")
 		c.Integer(0)
 	}

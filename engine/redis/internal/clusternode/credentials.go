@@ -8,7 +8,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group/member"
 )
 
-// keys makes the keys of a cluster node's control port.
+// keys builds the keys of a cluster node's control port.
 func (n *Node) keys(o *member.Options) (*member.Keys, error) {
 	s := n.settings
 	keys, err := o.LiveKeys(s, n.repl.Certificates(), clusterSecret)
@@ -18,8 +18,8 @@ func (n *Node) keys(o *member.Options) (*member.Keys, error) {
 	return keys, err
 }
 
-// clusterSecret is the member.SecretRule of clusters. A node that knows the password of the data may as well join.
-// Where the data is open to all clients, a secret would protect nothing.
+// clusterSecret is the member.SecretRule of clusters. A node that knows the data password is also allowed to join. If
+// the data is open to all clients, a secret would protect nothing.
 func clusterSecret(get func(name string) string) (secret string, open bool) {
 	if secret = get("group-secret"); secret != "" || get("tls-cluster") == "yes" {
 		return secret, false

@@ -1,4 +1,4 @@
-// Error replies of the commands about slots.
+// Error replies of the slot commands.
 
 package clusternode
 

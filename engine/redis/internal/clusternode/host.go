@@ -64,12 +64,12 @@ type Client interface {
 type Session struct {
 	Asking   bool     // after ASKING: the next request may use a slot that is being imported
 	Asked    bool     // ASKING came before the current request
-	ReadOnly bool     // after READONLY: a replica may answer
+	ReadOnly bool     // after READONLY: a replica may serve reads
 	Open     OpenSlot // the current request's slot, if its keys are migrating one by one
-	Admitted *Routes  // by which the current request was admitted
+	Admitted *Routes  // the routes under which the current request was admitted
 }
 
-// Request is what routing and the handlers work with.
+// Request is the context of routing and of the handlers.
 type Request struct {
 	command.Caller
 	*Session

@@ -1,4 +1,4 @@
-// clusterNode: this server as a node of a cluster. It obeys what package cluster decides.
+// Node: this server as a cluster node. It applies the state that package cluster defines.
 
 package clusternode
 
@@ -24,7 +24,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/persistence"
 )
 
-// Node has no routes outside of clusters, unless cluster-nodes is set. Its membership is the engine's group: a shard is one.
+// Node has no routes outside of cluster mode, unless cluster-nodes is set. Its membership is the engine's group: each
+// shard is a group.
 type Node struct {
 	host      Host
 	shared    *command.Server
@@ -42,32 +43,32 @@ type Node struct {
 	Stats      SlotStats
 
 	On         bool
-	dir        string                 // where it keeps what the cluster has agreed on
-	Standalone atomic.Bool            // this is no node, and answers clients in cluster mode as if it were
-	Routes     atomic.Pointer[Routes] // never nil in a cluster
+	dir        string                 // directory of the committed cluster state
+	Standalone atomic.Bool            // not in cluster mode, but answers cluster clients as if it were
+	Routes     atomic.Pointer[Routes] // never nil in cluster mode
 
-	takingOver atomic.Bool // the node is alone, and follows a server outside whose place it is to take
-	recovering atomic.Bool // see rescue
+	takingOver atomic.Bool // the node is alone, and replicates an external server that it will replace
+	recovering atomic.Bool // see recoverQuorum
 	left       atomic.Pointer[departure]
 
 	ownTimeout atomic.Int64 // see timeout
 
-	unreachable atomic.Pointer[unreachable] // see suspected; nil: there is none
+	unreachable atomic.Pointer[unreachable] // see suspected; nil if there are none
 
 	changing sync.Mutex // held while the node leaves one cluster for another; taken outside of the store
 
-	mu            sync.Mutex // guards what follows
+	mu            sync.Mutex // guards the fields below
 	ID            string
-	boot          string // names the process
+	boot          string // identifies this run of the process
 	slots         cluster.Ranges
-	epoch         uint64      // that of the cluster from which CLUSTER RESET SOFT has taken it
-	JoinRequested bool        // it joins because somebody wants that now
-	leaseTimer    *time.Timer // writes wait until this node is a primary with a lease, or a replica; nil: they do not
-	waitTimedOut  bool        // they have waited in vain, and do not until there has been one again
+	epoch         uint64      // epoch of the cluster that the node left with CLUSTER RESET SOFT
+	JoinRequested bool        // the current join was explicitly requested
+	leaseTimer    *time.Timer // non-nil while writes wait for this node to hold a lease or be a replica
+	waitTimedOut  bool        // the last wait for a lease timed out; writes fail fast until there is one
 
-	downSince map[string]time.Time // nodes that do not answer, and since when this one has known that
+	downSince map[string]time.Time // nodes that are down, and when this node learned of it
 
-	recalled uint64 // version of the state that this node knew when it started again
+	recalled uint64 // version of the stored state that this node read at startup
 
 	starting bool       // the stored state has not been read yet
 	restored core.Slots // see claimLoaded
@@ -75,10 +76,10 @@ type Node struct {
 	replicaMigration replicaMigration
 }
 
-// clusterName is the group that all nodes of all clusters belong to: who is in which cluster, their logs say.
+// clusterName is the group name of every node in every cluster. The Raft logs determine which cluster a node is in.
 const clusterName = "cluster"
 
-// Agreement is a cluster's state as the log's.
+// Agreement adapts the cluster state to member.Agreement, the state machine of the Raft log.
 type Agreement struct{ *cluster.State }
 
 func (a Agreement) Change(entry []byte) (member.Agreement, error) {
@@ -116,7 +117,7 @@ func (a Agreement) Answers(id string, yes bool) any {
 func (a Agreement) Silent() []string { return a.Down }
 func (a Agreement) Changes() uint64  { return a.Version }
 
-// Serving are the primaries that have slots.
+// Serving returns the primaries that own slots.
 func (a Agreement) Serving() (ids []string) {
 	for _, sh := range a.Shards {
 		if p := sh.Lead(); p != nil && !sh.Empty() {
@@ -128,7 +129,7 @@ func (a Agreement) Serving() (ids []string) {
 
 func (a Agreement) MarshalJSON() ([]byte, error) { return json.Marshal(a.State) }
 
-// followSettings applies the settings, and follows them from then on.
+// followSettings applies the settings and subscribes to their changes.
 func (n *Node) followSettings() {
 	if !n.On {
 		n.followNodes(n.settings.Get("cluster-nodes"))
@@ -145,7 +146,7 @@ func (n *Node) followSettings() {
 	n.settings.OnChange("cluster-node-timeout", setTimeout)
 	n.settings.OnChange("cluster-require-full-coverage", func(string) {
 		if m := n.repl.Group.Present(); m != nil {
-			m.TellAgain() // who changes the setting is in the store, which has to be free for that
+			m.TellAgain() // asynchronous: the caller is inside the store, which applying the state must drain
 		}
 	})
 	for _, name := range []string{"cluster-allow-replica-migration", "cluster-migration-barrier"} {
@@ -157,18 +158,20 @@ func (n *Node) followSettings() {
 	}
 }
 
-// state is what the nodes have agreed on, as far as this one knows.
+// state returns the latest committed state that this node has applied.
 func (n *Node) state() *cluster.State { return n.Routes.Load().state }
 
-// nodeTimeout is cluster-node-timeout.
+// nodeTimeout returns cluster-node-timeout, but at least one second.
 func (n *Node) nodeTimeout() time.Duration {
 	return max(time.Duration(n.settings.Int("cluster-node-timeout"))*time.Millisecond, time.Second)
 }
 
-// timeout is cluster-node-timeout if the operator has set it. Without that a failover starts as soon as it is safe.
+// timeout returns cluster-node-timeout if the operator has set it, else 0: a failover then starts as soon as it is
+// safe.
 func (n *Node) timeout() time.Duration { return time.Duration(n.ownTimeout.Load()) }
 
-// status reports a cluster that has slots but is down. A node without any is ready to be given some.
+// status reports a cluster that has slots but is down. A cluster without slots counts as ready, so that it can be
+// assigned some.
 func (n *Node) status() member.Status {
 	r := n.Routes.Load()
 	if r.Up || !slices.ContainsFunc(r.state.Shards, func(sh *cluster.Shard) bool { return !sh.Empty() }) {
@@ -179,7 +182,8 @@ func (n *Node) status() member.Status {
 
 var errClusterGroup = errors.New("group cannot be set on a node of a cluster: each shard fails over on its own")
 
-// options make the membership of a node. join: control ports of the cluster's nodes; none: it founds one, unless it is in one.
+// options builds the node's membership options. join lists control addresses of the cluster to join; if it is empty,
+// the node bootstraps a new cluster unless it already belongs to one.
 func (n *Node) options(join []string) (*member.Options, error) {
 	s := n.settings
 	if s.Get("group") != "" {
@@ -202,14 +206,14 @@ func (n *Node) options(join []string) (*member.Options, error) {
 	return o, err
 }
 
-// setID takes note of this node's id.
+// setID records this node's id.
 func (n *Node) setID(id string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.ID = id
 }
 
-// joining is the entry by which this node joins, with the slots that it has served alone.
+// joining returns the log entry with which this node joins, including the slots that it served while alone.
 func (n *Node) joining(self group.Member) any {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -217,7 +221,8 @@ func (n *Node) joining(self group.Member) any {
 	return &cluster.Change{Change: group.Change{Action: group.Join, ID: self.ID, Member: self}, Slots: n.slots, Back: n.JoinRequested, Epoch: n.epoch}
 }
 
-// recall takes note of what this node knew when it ended. Until it hears of the others it serves nothing, but describes the cluster, and people can tell it to go on alone.
+// loadStoredState installs the state that this node had stored before it stopped. Until it hears from the other nodes
+// it serves no slots, but it describes the cluster and accepts CLUSTER FAILOVER TAKEOVER.
 func (n *Node) recall(id string, a member.Agreement) {
 	s := a.(Agreement).State
 	n.mu.Lock()
@@ -235,14 +240,15 @@ func (n *Node) recall(id string, a member.Agreement) {
 	n.Routes.Store(r)
 }
 
-// ApplyState obeys a new state. When it returns, no request runs any more that was admitted for a slot which this node does not serve now.
+// ApplyState applies a new cluster state. When it returns, all requests admitted for slots that this node no longer
+// serves have finished.
 func (n *Node) ApplyState(a member.Agreement) {
 	s := a.(Agreement).State
 	n.mu.Lock()
 	switch {
 	case n.knowsProcessLocked(s):
-		n.JoinRequested = false // if it is forgotten from now on, somebody wants that
-	case s.Version < n.recalled: // the log is read once more from its beginning
+		n.JoinRequested = false // from now on, a removal of this node is intentional
+	case s.Version < n.recalled: // the log is being replayed from the start
 		n.mu.Unlock()
 		return
 	}
@@ -267,8 +273,8 @@ func (n *Node) ApplyState(a member.Agreement) {
 	lost.Join(&before.marked)
 	lost.Leave(&r.Plain)
 	lost.Leave(&r.marked)
-	var gone core.Slots // these may have been open, and not plain any more
-	if !joins {         // else this is how the cluster was without this node, which takes its slots along
+	var gone core.Slots // not a subset of lost: open slots were not in Plain
+	if !joins {         // otherwise the state predates the join of this node, which brings its slots along
 		gone = n.lostSlots(before, r)
 	}
 	if lost == (core.Slots{}) && gone == (core.Slots{}) && before.IsPrimary == r.IsPrimary && before.Up == r.Up {
@@ -282,10 +288,11 @@ func (n *Node) ApplyState(a member.Agreement) {
 	}
 }
 
-// leaseWait is how long writes wait for a primary's lease. With neighbours that answer it takes some milliseconds.
+// leaseWait is how long writes wait for a primary's lease. With responsive peers it takes a few milliseconds.
 const leaseWait = 2 * time.Second
 
-// LeaseExpired is for a primary whose lease is over. Mostly its process or machine has stood still, and it hears at once of its successor, or gets another lease: until then clients wait.
+// LeaseExpired is called on a primary whose lease has expired. Usually its process or machine has stalled, and it
+// promptly learns of its successor or renews the lease; clients wait until then.
 func (n *Node) LeaseExpired() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -294,7 +301,8 @@ func (n *Node) LeaseExpired() {
 	}
 }
 
-// start is for a node whose process has just started. It does not know yet who serves what, and hears of it at once if the others are there: until then clients wait.
+// start is called at process startup. The node does not know the slot owners yet, but learns them promptly if the other
+// nodes are up; clients wait until then.
 func (n *Node) start() {
 	n.data.StartLoop("probes of nodes", n.watchSuspects)
 	n.mu.Lock()
@@ -303,8 +311,8 @@ func (n *Node) start() {
 	n.awaitLease()
 }
 
-// awaitLease has writes wait until this node is the primary that the cluster has made of it: clients are sent here at once, and not all of them come again after an error.
-// n.mu is held.
+// awaitLease suspends writes until this node can act as the primary that the cluster state says it is. Clients are
+// redirected here immediately, and not all of them retry after an error. n.mu is held.
 func (n *Node) awaitLease() {
 	if n.leaseTimer == nil {
 		n.host.HoldWrites()
@@ -312,7 +320,8 @@ func (n *Node) awaitLease() {
 	}
 }
 
-// recheckLeaseWait lets clients go on if this node is a primary with a lease, or a replica, or there is no use in waiting.
+// recheckLeaseWait resumes writes if this node is a primary with a lease or a replica, or if the wait has timed out
+// (late).
 func (n *Node) recheckLeaseWait(late bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -332,20 +341,22 @@ func (n *Node) recheckLeaseWait(late bool) {
 	}
 }
 
-// knowsProcess tells whether a state knows of this process. One that does not may be old: a node that starts again learns them all once more.
+// knowsProcess reports whether a state includes this run of the process. One that does not may be stale, because a
+// restarted node replays all earlier states.
 func (n *Node) knowsProcess(s *cluster.State) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.knowsProcessLocked(s)
 }
 
-// knowsProcessLocked is known with mu held.
+// knowsProcessLocked is knowsProcess with mu held.
 func (n *Node) knowsProcessLocked(s *cluster.State) bool {
 	_, m := s.Find(n.ID)
 	return m != nil && n.boot != "" && m.Boot == n.boot
 }
 
-// lostSlots are the slots that this node's shard served, and that its shard, which may be another one by now, does not.
+// lostSlots returns the slots that this node's shard served before and that its current shard, possibly a different
+// one, does not.
 func (n *Node) lostSlots(before, now *Routes) (s core.Slots) {
 	if before.Shard == nil || before.Stale {
 		return s

@@ -1,17 +1,17 @@
-// Messages between the nodes of a cluster: PUBLISH reaches subscribers of all nodes, SPUBLISH those of the slot's shard.
+// Pub/sub between the nodes of a cluster: PUBLISH reaches subscribers on all nodes, SPUBLISH those on the slot's shard.
 
 package clusternode
 
 import "encoding/binary"
 
-// A message to other nodes: what it is, the length of the channel's name, the name, the payload.
+// A message to other nodes consists of its kind, the length of the channel name, the name and the payload.
 const (
 	CastAll   byte = 'p'
 	CastShard byte = 's'
 	castHead       = 5
 )
 
-// Broadcast hands a message to the other nodes that may have subscribers. It does not wait for them.
+// Broadcast sends a message to the other nodes that may have subscribers. It does not wait for them.
 func (n *Node) Broadcast(kind byte, channel, payload []byte) {
 	m, r := n.repl.Group.Present(), n.Routes.Load()
 	if m == nil || r.Shard == nil {
@@ -27,7 +27,7 @@ func (n *Node) Broadcast(kind byte, channel, payload []byte) {
 	m.Cast(text, r.Shard.Group.Members)
 }
 
-// receive hands a message of another node to this one's subscribers.
+// receive delivers a message from another node to local subscribers.
 func (n *Node) receive(text []byte) {
 	if len(text) < castHead || uint64(len(text)-castHead) < uint64(binary.BigEndian.Uint32(text[1:])) {
 		return

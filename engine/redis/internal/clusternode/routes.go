@@ -1,4 +1,4 @@
-// routes: who serves which slot, as every request needs to know it.
+// Routes: the slot ownership table that every request consults.
 
 package clusternode
 
@@ -9,24 +9,25 @@ import (
 	"github.com/cachesrv/cachesrv/engine/cluster"
 )
 
-// Routes are made anew whenever the cluster's state changes, and never change themselves. A request for a slot in plain costs one look at a bit.
+// Routes is immutable, and is rebuilt whenever the cluster state changes. A request for a slot in Plain costs one bit
+// test.
 type Routes struct {
 	state     *cluster.State
 	self      string
-	Shard     *cluster.Shard // this node's own, nil while it has none
-	IsPrimary bool           // this node is its primary
+	Shard     *cluster.Shard // this node's shard, nil while it has none
+	IsPrimary bool           // this node is the primary of Shard
 	Up        bool           // the cluster serves requests
-	Stale     bool           // this node has started again, and has not heard yet what is agreed now: see recall
+	Stale     bool           // built from the stored state after a restart: see loadStoredState
 
-	Plain core.Slots                // served here whatever the request is: the slot is not open, and the cluster is up
-	owner [core.SlotCount]uint16    // index into state.Shards and 1; 0: nobody
-	open  map[int][]cluster.Opening // of this node's shard, by slot, as agreed
+	Plain core.Slots                // served here unconditionally: the slot is not open, and the cluster is up
+	owner [core.SlotCount]uint16    // index into state.Shards plus 1; 0: unassigned
+	open  map[int][]cluster.Opening // committed open slots of this node's shard
 
-	Marks  []cluster.Opening // what only this node knows: see mark
-	marked core.Slots        // their slots
+	Marks  []cluster.Opening // open slots that are not committed yet: see mark
+	marked core.Slots        // the slots of Marks
 }
 
-// NewRoutes makes them. whole: a cluster of which a part is not served serves nothing.
+// NewRoutes builds the routes of node self. If whole is set, the cluster is down unless all slots are served.
 func NewRoutes(s *cluster.State, self string, whole bool) *Routes {
 	r := &Routes{state: s, self: self, Up: true}
 	r.Shard, _ = s.Find(self)
@@ -64,7 +65,7 @@ func NewRoutes(s *cluster.State, self string, whole bool) *Routes {
 	return r
 }
 
-// ShardOf is the shard that serves a slot, nil if nobody does.
+// ShardOf returns the shard that owns a slot, or nil if the slot is unassigned.
 func (r *Routes) ShardOf(slot int) *cluster.Shard {
 	if n := r.owner[slot]; n != 0 {
 		return r.state.Shards[n-1]
@@ -72,13 +73,13 @@ func (r *Routes) ShardOf(slot int) *cluster.Shard {
 	return nil
 }
 
-// agrees tells whether a node's shard serves a slot, and nothing is open about that.
+// isSettled reports whether a node's shard owns a slot, and the slot is neither migrating nor importing.
 func (r *Routes) agrees(slot int, id string) bool {
 	sh, _ := r.state.Find(id)
 	return sh != nil && r.ShardOf(slot) == sh && !r.state.IsOpen(slot)
 }
 
-// Opened gives how a slot is open here, nil if it is not.
+// Opened returns a slot's committed importing (in) or migrating state on this shard, or nil.
 func (r *Routes) Opened(slot int, in bool) *cluster.Opening {
 	for i := range r.open[slot] {
 		if o := &r.open[slot][i]; o.Import == in {
@@ -88,11 +89,12 @@ func (r *Routes) Opened(slot int, in bool) *cluster.Opening {
 	return nil
 }
 
-// departure is the cluster that this node has left, as it was then.
+// departure holds the last routes of the cluster that this node has left.
 type departure struct {
 	*Routes
 	at time.Time
 }
 
-// departureGrace is for how long a node that has left redirects clients that have not heard of it. go-redis looks once a minute where nodes are.
+// departureGrace is how long a node that has left still redirects clients with a stale topology. go-redis refreshes its
+// topology once a minute.
 const departureGrace = time.Minute

@@ -8,18 +8,19 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 )
 
-// SlotStats counts while cluster-slot-stats-enabled is on. Else a batch of requests costs one look at on.
+// SlotStats counts while cluster-slot-stats-enabled is on. Otherwise a batch of requests costs one load of On.
 type SlotStats struct {
-	On  atomic.Pointer[UsageTable] // nil: nothing is counted
-	All atomic.Pointer[UsageTable] // made when it is first needed
+	On  atomic.Pointer[UsageTable] // nil while counting is disabled
+	All atomic.Pointer[UsageTable] // allocated on first use
 }
 
 type UsageTable [core.SlotCount]SlotUsage
 
-// SlotUsage is what the requests for a slot took: processor time, and bytes of requests, of replies and of what went to replicas and subscribers.
+// SlotUsage is the cost of the requests for a slot: CPU time, bytes of requests, and bytes sent to clients, replicas
+// and subscribers.
 type SlotUsage struct{ Nanos, In, Out atomic.Int64 }
 
-// Count begins or ends the counting. What was counted before stays.
+// Count enables or disables counting. Existing counts are kept.
 func (s *SlotStats) Count(on bool) {
 	if !on {
 		s.On.Store(nil)
@@ -31,7 +32,7 @@ func (s *SlotStats) Count(on bool) {
 	s.On.Store(s.All.Load())
 }
 
-// forget sets the counters of some slots to zero.
+// forget zeroes the counters of the given slots.
 func (s *SlotStats) forget(slots *core.Slots) {
 	if t := s.All.Load(); t != nil {
 		for slot := range t {
@@ -45,7 +46,7 @@ func (s *SlotStats) forget(slots *core.Slots) {
 	}
 }
 
-// Reset does that for all.
+// Reset zeroes the counters of all slots.
 func (s *SlotStats) Reset() {
 	var all core.Slots
 	all.Add(0, core.SlotCount-1)
