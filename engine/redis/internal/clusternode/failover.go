@@ -1,4 +1,4 @@
-// CLUSTER FAILOVER: a replica takes its primary's place.
+// CLUSTER FAILOVER: manual promotion of a replica.
 
 package clusternode
 
@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	forcedHandover = time.Second     // how long a primary waits for the replica that takes its place by force: nothing is lost if that has everything by then
-	forcedResponse = 5 * time.Second // how long the replica waits for the primary
+	forcedHandover = time.Second     // how long a primary lets the replica catch up in a forced failover; no write is lost if it does
+	forcedResponse = 5 * time.Second // how long the replica waits for the primary's response
 	forcedPoll     = 50 * time.Millisecond
 )
 
@@ -29,8 +29,9 @@ var (
 
 // CLUSTER FAILOVER [FORCE | TAKEOVER]
 //
-// The primary hands its place over when the replica has everything. FORCE is for a replica that will not have it, or a primary that does not answer. The nodes agree on that too. TAKEOVER is the same as
-// long as they can: if more than half of those that decide are gone for good, the node goes on without them.
+// The primary hands over its role once the replica has caught up. FORCE is for a replica that will not catch up, or a
+// primary that does not respond; it is also committed through Raft. TAKEOVER is the same while there is a quorum. If
+// the quorum is permanently lost, the node continues without the missing voters.
 func cmdCLUSTERFAILOVER(c Request) error {
 	n := c.node
 	r := n.Routes.Load()
@@ -47,7 +48,7 @@ func cmdCLUSTERFAILOVER(c Request) error {
 	}
 	_, self := r.state.Find(n.self())
 	run := func() error {
-		_ = n.until(func(r *Routes) bool { // the nodes agree a moment after it has all data that it could take over
+		_ = n.until(func(r *Routes) bool { // a replica is recorded as in sync shortly after it has caught up
 			_, self := r.state.Find(n.self())
 			return self == nil || self.InStep
 		})
@@ -75,7 +76,7 @@ func cmdCLUSTERFAILOVER(c Request) error {
 	return nil
 }
 
-// forcePromotion has this replica become the primary with what it has. A primary that answers makes way itself.
+// forcePromotion promotes this replica with whatever data it has. A primary that responds steps down itself.
 func (n *Node) forcePromotion() error {
 	for begin := time.Now(); ; time.Sleep(forcedPoll) {
 		r, m := n.Routes.Load(), n.repl.Group.Present()
@@ -107,7 +108,8 @@ func (n *Node) forcePromotion() error {
 	}
 }
 
-// primaryIsGone tells whether the primary's place is: it takes no writes any more, since its process has ended, or since nobody who counts has heard of it for long.
+// primaryIsGone reports whether the primary can no longer accept writes, because its process has exited or no node that
+// could renew its lease has heard from it for long enough.
 func (n *Node) primaryIsGone(m *member.Member, r *Routes) (bool, error) {
 	g := r.Shard.Group
 	p := g.Find(g.Primary)
@@ -119,22 +121,23 @@ func (n *Node) primaryIsGone(m *member.Member, r *Routes) (bool, error) {
 	case slices.ContainsFunc(g.Members, func(o group.Member) bool { return o.InStep && o.ID != n.self() }):
 		return false, errOtherCandidate
 	}
-	m.Renounce() // this one may have kept it going
+	m.Renounce() // this replica may have been renewing the primary's lease
 	return true, nil
 }
 
-// recoverQuorum returns when the nodes can decide. If they cannot for a while, this one goes on alone, unless another one does: people send TAKEOVER to a replica of each shard that has lost its primary,
-// and there must not be a cluster for each of them.
+// recoverQuorum returns once the cluster has a quorum. If there is none for a while, this node forces a new cluster,
+// unless another node does. Operators send TAKEOVER to a replica of each shard that has lost its primary, and that must
+// not create one cluster per shard.
 func (n *Node) recoverQuorum() error {
 	n.recovering.Store(true)
 	defer n.recovering.Store(false)
-	var other time.Time // when one was last seen that goes on, and then asks this one to come
+	var other time.Time // when another node was last seen recovering; it will invite this one
 	for begin := time.Now(); ; time.Sleep(forcedPoll) {
 		switch m := n.repl.Group.Present(); {
 		case n.data.Closing():
 			return engine.ErrStopped
 		case m == nil:
-		case m.InTouch(): // they were only choosing who leads, or there is another cluster by now
+		case m.InTouch(): // it was only a leader election, or this node is in a new cluster by now
 			return nil
 		case n.otherRecovers(m):
 			other = time.Now()
@@ -145,7 +148,7 @@ func (n *Node) recoverQuorum() error {
 	}
 }
 
-// otherRecovers tells whether another node has gone on alone, or is about to before this one.
+// otherRecovers reports whether another node has forced a new cluster, or is about to and takes precedence.
 func (n *Node) otherRecovers(m *member.Member) bool {
 	answers := make(chan bool)
 	others := n.state().Members()
@@ -163,7 +166,7 @@ func (n *Node) otherRecovers(m *member.Member) bool {
 	return found
 }
 
-// forceNewCluster has this node decide without those that decided before, and asks the others that are left to come to it.
+// forceNewCluster restarts Raft on this node without the former voters, and invites the surviving nodes to join.
 func (n *Node) forceNewCluster() error {
 	n.changing.Lock()
 	defer n.changing.Unlock()
@@ -187,7 +190,8 @@ func (n *Node) forceNewCluster() error {
 	return nil
 }
 
-// gather asks all nodes to take part in what this one goes on with, each by itself: some may not answer for long.
+// inviteNodes invites all other nodes to the new cluster, each in its own goroutine because some may not respond for a
+// long time.
 func (n *Node) gather(m *member.Member, left string) {
 	for _, o := range n.state().Members() {
 		if o.ID != n.self() {
@@ -196,13 +200,14 @@ func (n *Node) gather(m *member.Member, left string) {
 	}
 }
 
-// fetch asks a node until it has come from the cluster that was left. One that is gone is asked when it is back.
+// fetch invites a node until it has switched over from the old cluster, left. A node that is down is invited when it
+// returns.
 func (n *Node) fetch(m *member.Member, id, left string) {
 	at := m.At()
 	come := nodeRequest{Come: []string{m.ControlOf(&at)}, To: m.Within(), Lost: true, Left: left}
 	for n.repl.Group.Present() == m {
 		_, o := n.state().Find(id)
-		if o == nil { // it has been forgotten
+		if o == nil { // the node has been forgotten
 			return
 		}
 		var a nodeResponse
@@ -210,7 +215,7 @@ func (n *Node) fetch(m *member.Member, id, left string) {
 			if a.In == come.To {
 				return
 			}
-			_ = m.Ask(m.ControlOf(o), come, &a, forcedHandover) // it is asked again
+			_ = m.Ask(m.ControlOf(o), come, &a, forcedHandover) // retried by the loop
 		}
 		select {
 		case <-n.data.Stopping():
@@ -220,7 +225,7 @@ func (n *Node) fetch(m *member.Member, id, left string) {
 	}
 }
 
-// handOverTo is the primary's side. Writes wait until the cluster has decided.
+// handOverTo is the primary's side of a forced failover. Writes are paused until the outcome is committed.
 func (n *Node) handOverTo(to string) error {
 	r := n.Routes.Load()
 	sh, heir := r.state.Find(to)
@@ -233,7 +238,8 @@ func (n *Node) handOverTo(to string) error {
 	return n.repl.HandOver(heir.Address(), forcedHandover, func() error { return n.propose(promotionEntry(n.state(), to), false) })
 }
 
-// promotionEntry is the entry by which a node becomes its shard's primary, whatever it has. For the others the former primary's process has ended; if it has not, it joins again.
+// promotionEntry returns the log entry that promotes a node regardless of its data. The entry records the former
+// primary's process as exited; if it is still running, it rejoins.
 func promotionEntry(s *cluster.State, to string) *cluster.Change {
 	sh, heir := s.Find(to)
 	if heir == nil {
@@ -242,7 +248,7 @@ func promotionEntry(s *cluster.State, to string) *cluster.Change {
 	var steps []cluster.Change
 	if p := sh.Group.Find(sh.Group.Primary); p != nil {
 		was := *p
-		was.Boot = "" // no process is called that
+		was.Boot = "" // matches no process
 		steps = append(steps, cluster.Change{Change: group.Change{Action: group.Join, ID: p.ID, Member: was}})
 		if s.IsDown(p.ID) {
 			steps = append(steps, cluster.Change{Change: group.Change{Action: cluster.Down, ID: p.ID}})

@@ -1,4 +1,4 @@
-// How a node comes into a cluster, and leaves it.
+// Joining and leaving a cluster.
 
 package clusternode
 
@@ -16,29 +16,29 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group/member"
 )
 
-// What nodes ask each other, one of these at a time.
+// nodeRequest is a request from one node to another. It carries one operation at a time.
 type nodeRequest struct {
-	Found string   `json:",omitempty"` // tell about yourself; you were found at this host
-	Come  []string `json:",omitempty"` // join the cluster that has these control ports,
-	To    string   `json:",omitempty"` // and this name
-	Lost  bool     `json:",omitempty"` // although you are in another one, if that cannot decide any more
-	Left  string   `json:",omitempty"` // or if that is this one, for which it has taken the place
+	Found string   `json:",omitempty"` // describe yourself; the sender reached you at this host
+	Come  []string `json:",omitempty"` // join the cluster that has these control addresses
+	To    string   `json:",omitempty"` // the name of the cluster to join
+	Lost  bool     `json:",omitempty"` // join even from another cluster, if that has lost its quorum,
+	Left  string   `json:",omitempty"` // or if it is the one named here, which the new cluster replaces
 
-	GiveWay string `json:",omitempty"` // let this replica take your place
+	GiveWay string `json:",omitempty"` // hand over the primary role to this replica
 
-	Marked *cluster.Opening `json:",omitempty"` // have you marked a slot like this?
+	Marked *cluster.Opening `json:",omitempty"` // do you have this mark?
 
 	Holds *int `json:",omitempty"` // how many keys do you have in this slot?
 }
 
 type nodeResponse struct {
 	ID    string
-	Alone bool   // it knows no other node
-	Slots int    // that it serves
-	Size  int    // nodes of its cluster
-	In    string // the name of that, which no other one has
+	Alone bool   // the node knows no other node
+	Slots int    // number of slots that it serves
+	Size  int    // number of nodes in its cluster
+	In    string // the unique name of its cluster
 
-	Rescues bool `json:",omitempty"` // it is about to go on alone: see rescue
+	Rescues bool `json:",omitempty"` // it is about to force a new cluster: see recoverQuorum
 
 	Marked bool `json:",omitempty"`
 
@@ -56,17 +56,17 @@ var (
 	errChangingCluster = errors.New("the node is leaving a cluster, or joining one")
 )
 
-// describeSelf is what others are told of this node.
+// describeSelf returns the description of this node that other nodes receive.
 func (n *Node) describeSelf() nodeResponse {
 	r := n.Routes.Load()
 	a := nodeResponse{ID: n.self(), Size: len(r.state.Members()), Rescues: n.recovering.Load()}
-	if r.Stale { // others may have forgotten it meanwhile
+	if r.Stale { // the cluster may have forgotten this node meanwhile
 		a.Size = 0
 	}
-	a.Alone = a.Size <= 1 || r.Shard == nil // it may have been forgotten
+	a.Alone = a.Size <= 1 || r.Shard == nil // the node may have been forgotten
 	if m := n.repl.Group.Present(); m != nil {
 		a.In = m.Within()
-		a.Alone = a.Alone && (a.Size > 0 || len(m.Others()) == 0) // one that has just started may not have heard yet what is agreed
+		a.Alone = a.Alone && (a.Size > 0 || len(m.Others()) == 0) // a node that has just started may not have the committed state yet
 	}
 	if r.Shard != nil && !r.Stale {
 		a.Slots = cluster.RangesOf(&r.Shard.Slots).Len()
@@ -74,14 +74,14 @@ func (n *Node) describeSelf() nodeResponse {
 	return a
 }
 
-// self is this node's id.
+// self returns this node's id.
 func (n *Node) self() string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.ID
 }
 
-// handleRequest is member.Options.Ask.
+// handleRequest implements member.Options.Ask.
 func (n *Node) handleRequest(question []byte) (any, error) {
 	var q nodeRequest
 	if err := json.Unmarshal(question, &q); err != nil {
@@ -116,7 +116,8 @@ func (n *Node) handleRequest(question []byte) (any, error) {
 	return a, nil
 }
 
-// joinAsync has this node join a cluster in the background: the connection by which it is asked to ends with the present membership. left: see change.
+// joinAsync joins a cluster in the background, because the connection that carried the request closes with the current
+// membership. For left, see change.
 func (n *Node) joinAsync(join []string, in, left string) {
 	engine.Go("joining a cluster", n.log, func() {
 		if err := n.change(join, in, left, false); err != nil {
@@ -125,7 +126,8 @@ func (n *Node) joinAsync(join []string, in, left string) {
 	})
 }
 
-// meet brings two nodes into one cluster. Whichever is alone joins the other; where both are, the one that asks does, unless only it has slots.
+// meet brings two nodes into one cluster. The node that is alone joins the other. If both are, this node joins, unless
+// only this node has slots.
 func (n *Node) meet(host string, control int) error {
 	m := n.repl.Group.Present()
 	if m == nil {
@@ -138,13 +140,13 @@ func (n *Node) meet(host string, control int) error {
 		if err == nil {
 			break
 		}
-		if !errors.Is(err, io.EOF) || time.Since(begin) > joinTimeout/2 { // a node on a busy machine may give up a greeting that it has just begun to read
+		if !errors.Is(err, io.EOF) || time.Since(begin) > joinTimeout/2 { // a node on a loaded machine may abort a handshake that it has just begun to read
 			return err
 		}
 	}
 	own := n.describeSelf()
 	switch _, known := n.state().Find(other.ID); {
-	case known != nil, own.In == other.In && own.Size == 0: // they know now where they are
+	case known != nil, own.In == other.In && own.Size == 0: // the nodes now know each other's addresses
 		return nil
 	case own.Alone && (!other.Alone || other.Slots > 0 || own.Slots == 0):
 		if err := n.claims().conflict("this node", other.Claims); err != nil {
@@ -175,10 +177,10 @@ func (n *Node) meet(host string, control int) error {
 	if late != nil && err != nil {
 		return err
 	}
-	return late // whatever became of the question: the other's connections end with its membership, which may be before its answer is out
+	return late // ignore err: the other node's connections close with its membership, possibly before its response is sent
 }
 
-// until waits for a state.
+// until waits for the routes to satisfy a condition, for at most joinTimeout.
 func (n *Node) until(is func(r *Routes) bool) error {
 	for begin := time.Now(); !is(n.Routes.Load()); time.Sleep(5 * time.Millisecond) {
 		if time.Since(begin) > joinTimeout {
@@ -188,8 +190,9 @@ func (n *Node) until(is func(r *Routes) bool) error {
 	return nil
 }
 
-// change leaves the node's cluster, and has it join another, or found one of its own (join is empty). It takes the slots that it has served alone there.
-// left is the name of its cluster, if the other one has taken the place of that: then it goes only once, whoever asks it to.
+// change leaves the current cluster and joins another, or bootstraps a new one if join is empty. The node brings along
+// the slots that it served while alone. If the other cluster replaces the current one, left is the name of the current
+// one, so that the node switches only once however many nodes ask it to.
 func (n *Node) change(join []string, in, left string, newID bool) error {
 	n.changing.Lock()
 	defer n.changing.Unlock()
@@ -200,7 +203,7 @@ func (n *Node) change(join []string, in, left string, newID bool) error {
 	if m == nil {
 		return errChangingCluster
 	}
-	s := m.Agreed().(Agreement).State // the routes may be behind
+	s := m.Agreed().(Agreement).State // the routes may lag behind
 	own, _ := s.Find(m.ID())
 	if len(join) > 0 {
 		n.left.Store(nil)
@@ -208,7 +211,7 @@ func (n *Node) change(join []string, in, left string, newID bool) error {
 	n.mu.Lock()
 	n.JoinRequested = true
 	switch size := len(s.Members()); {
-	case len(join) > 0 && size == 0: // it is still joining another one, with the slots that it has
+	case len(join) > 0 && size == 0: // still joining another cluster: keep n.slots
 	case len(join) > 0 && size == 1 && own != nil:
 		n.slots = cluster.RangesOf(&own.Slots)
 	default:
@@ -239,7 +242,7 @@ func (n *Node) change(join []string, in, left string, newID bool) error {
 	return n.repl.Group.Start(o)
 }
 
-// reset takes the node out of its cluster. hard: it gets a new id.
+// reset removes the node from its cluster. If hard is set, the node gets a new id.
 func (n *Node) reset(hard bool) error {
 	m := n.repl.Group.Present()
 	if m == nil {
@@ -257,7 +260,7 @@ func (n *Node) reset(hard bool) error {
 				err := n.propose(&cluster.Change{Change: group.Change{Action: cluster.Together}, Steps: steps}, true)
 				if err == nil || !member.Undecided(err) || time.Since(begin) > 2*joinTimeout || !m.MostAnswer() {
 					return err
-				} // they are choosing who leads, and may need this one's vote for that
+				} // a leader election is in progress, and may need this node's vote
 			}
 		}
 		if err := m.Leave(leave, joinTimeout/2); err != nil {
@@ -266,20 +269,21 @@ func (n *Node) reset(hard bool) error {
 	}
 	n.mu.Lock()
 	if n.epoch = 0; !hard {
-		n.epoch = max(r.state.Epoch, 1) - 1 // it becomes a primary, which counts
+		n.epoch = max(r.state.Epoch, 1) - 1 // becoming a primary increments it again
 	}
 	n.mu.Unlock()
 	if len(r.state.Members()) > 1 {
 		n.left.Store(&departure{r, time.Now()})
 	}
-	n.Routes.Store(NewRoutes(&cluster.State{}, n.self(), true)) // no slots are taken along
+	n.Routes.Store(NewRoutes(&cluster.State{}, n.self(), true)) // the node keeps no slots
 	if r.Shard != nil {
 		n.host.UnsubscribeSlots(&r.Shard.Slots)
 	}
 	return n.standAlone(func() error { return n.change(nil, "", "", hard) })
 }
 
-// standAlone returns when this node is the primary that leave makes of it. If it was a replica, the data is its former primary's, and goes.
+// standAlone calls leave and waits until that has made this node a primary. If it was a replica, its data belongs to
+// its former primary and is flushed.
 func (n *Node) standAlone(leave func() error) error {
 	follows := n.repl.Replica.Following.Load()
 	if err := leave(); err != nil {
@@ -293,7 +297,8 @@ func (n *Node) standAlone(leave func() error) error {
 	return n.host.FlushAll()
 }
 
-// propose brings a change into the cluster's log, and has this node obey it. That the cluster is so already is no failure.
+// propose commits a change to the Raft log and waits until this node has applied it. A change that is already in effect
+// is not an error.
 func (n *Node) propose(c *cluster.Change, everywhere bool) error {
 	return n.RetryProposal(func() error {
 		m := n.repl.Group.Present()
@@ -304,11 +309,12 @@ func (n *Node) propose(c *cluster.Change, everywhere bool) error {
 	})
 }
 
-// RetryProposal proposes something until it is decided. Tools begin as soon as a server answers, so one that has just started waits until it is a node, and others until somebody leads.
+// RetryProposal retries a proposal until its outcome is known. Tools send commands as soon as a server responds, so a
+// node that has just started waits until it has joined, and any node waits for a Raft leader.
 func (n *Node) RetryProposal(propose func() error) error {
 	for begin := time.Now(); ; time.Sleep(20 * time.Millisecond) {
 		r := n.Routes.Load()
-		joined := r.Shard != nil && !r.Stale // not afterwards: what was refused since it had not joined may be right by then
+		joined := r.Shard != nil && !r.Stale // read first: a proposal rejected before the join may be valid right after it
 		err := propose()
 		switch {
 		case err == nil || err.Error() == cluster.ErrSo.Error():
@@ -319,17 +325,18 @@ func (n *Node) RetryProposal(propose func() error) error {
 	}
 }
 
-// begin, Handover and Fail are for the moves of whole slots.
+// begin commits the start of an atomic slot migration.
 func (n *Node) begin(m cluster.Move) error {
 	return n.propose(&cluster.Change{Change: group.Change{Action: cluster.MoveCreate}, Move: &m}, false)
 }
 
-// Handover gives the slots of a move to its target, in one entry of the log. An error says that the move has been called off: the source keeps them.
+// Handover assigns the slots of a migration to its target, in one log entry. An error means that the migration has been
+// aborted and the source keeps the slots.
 func (n *Node) Handover(move string) error {
 	return n.propose(&cluster.Change{Change: group.Change{Action: cluster.MoveHandover, ID: move}}, false)
 }
 
-// Fail calls a move off.
+// Fail aborts a migration.
 func (n *Node) Fail(move, reason string) {
 	if err := n.propose(&cluster.Change{Change: group.Change{Action: cluster.MoveFail, ID: move}, Reason: reason}, false); err != nil {
 		n.log.Debug("Cannot cancel a slot migration", "move", move, "error", err)

@@ -1,4 +1,4 @@
-// Marks: slots that SETSLOT has opened, and that no key has left or reached yet.
+// Marks: slots that SETSLOT has opened, but in which no key has migrated yet.
 
 package clusternode
 
@@ -11,13 +11,16 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-// SETSLOT MIGRATING and IMPORTING mean nothing to a slot's keys until one of them leaves, or may have been created at the other end. From then on a node that
-// starts again, and a replica that takes over, has to know. So only this node knows of a mark at first, and all agree on it when a request needs it: MIGRATE, one for a
-// key that is not here, or one that comes with ASKING. That request waits for as long. An empty slot moves without.
+// SETSLOT MIGRATING and IMPORTING do not affect a slot's keys until one of them is migrated, or may have been created
+// on the target. From then on the state must survive a restart or a failover. So a mark is local at first, and is
+// committed when a request needs it: MIGRATE, a request for a missing key, or one that follows ASKING. That request
+// waits for the commit. An empty slot migrates without one.
 //
-// A primary with replicas makes no marks: they are to show the open slot when SETSLOT returns, so it is agreed on at once.
+// A primary with replicas uses no marks: its replicas must show the open slot when SETSLOT returns, so the change is
+// committed immediately.
 
-// mark puts a node's marks into new routes, but for those that have come to nothing: the cluster has agreed on the same, or the slot is on the other side already.
+// mark adds a node's marks to new routes, except obsolete ones: the same state has been committed, or the slot has
+// already changed owner.
 func (r *Routes) mark(marks []cluster.Opening) {
 	if !r.IsPrimary {
 		return
@@ -36,7 +39,7 @@ func (r *Routes) mark(marks []cluster.Opening) {
 // hasReplicas reports whether this node's shard has other members.
 func (r *Routes) hasReplicas() bool { return r.Shard != nil && len(r.Shard.Group.Members) > 1 }
 
-// openings are those of this node's shard, by slot.
+// openings returns the open slots of this node's shard, including marks, sorted by slot.
 func (r *Routes) openings() (all []cluster.Opening) {
 	for _, o := range r.state.Open {
 		if r.Shard != nil && o.Shard == r.Shard.ID {
@@ -48,14 +51,14 @@ func (r *Routes) openings() (all []cluster.Opening) {
 	return all
 }
 
-// newRoutes makes those of this node. n.mu is held.
+// newRoutes builds this node's routes. n.mu is held.
 func (n *Node) newRoutes(s *cluster.State, marks []cluster.Opening) *Routes {
 	r := NewRoutes(s, n.ID, n.settings.Bool("cluster-require-full-coverage"))
 	r.mark(marks)
 	return r
 }
 
-// replaceMarks changes the marks of a slot: the old ones that go says go, and the new ones come.
+// replaceMarks removes the marks of a slot for which drop returns true, and adds new ones.
 func (n *Node) replaceMarks(slot int, goes func(o cluster.Opening) bool, come ...cluster.Opening) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -70,7 +73,8 @@ func (n *Node) unmark(slot int) {
 	n.replaceMarks(slot, func(cluster.Opening) bool { return true })
 }
 
-// open marks a slot, or has the cluster agree on that at once where it has agreed on another peer before.
+// open marks a slot as migrating or importing. It commits the change immediately where a mark is not enough, for
+// example if another peer has been committed before.
 func (c Request) open(action group.Action, peer string, slot int) error {
 	n := c.node
 	r := n.Routes.Load()
@@ -84,7 +88,7 @@ func (c Request) open(action group.Action, peer string, slot int) error {
 			return n.propose(change, r.hasReplicas())
 		})
 	}
-	if r.Shard == nil || r.hasReplicas() || r.Opened(slot, o.Import) != nil || o.Import && c.node.store.InSlot(slot) > 0 { // keys that are here already must not be taken for leftovers
+	if r.Shard == nil || r.hasReplicas() || r.Opened(slot, o.Import) != nil || o.Import && c.node.store.InSlot(slot) > 0 { // existing keys must not be mistaken for leftovers
 		return c.Commit(func() error { return n.propose(change, r.hasReplicas()) })
 	}
 	if _, err := r.state.Apply(change); err != nil {
@@ -97,7 +101,7 @@ func (c Request) open(action group.Action, peer string, slot int) error {
 	return nil
 }
 
-// NeedsMark gives the slot on whose marks the nodes have to agree before a request may run, noSlot if there is none.
+// NeedsMark returns the slot whose marks must be committed before a request may run, or NoSlot.
 func (c Request) NeedsMark(cmd *command.Row, r *Routes) int {
 	slot, _, err := c.slotOf(cmd)
 	switch {
@@ -107,10 +111,10 @@ func (c Request) NeedsMark(cmd *command.Row, r *Routes) int {
 		if c.Asking || cmd.Flags&command.Asking != 0 || cmd.Name == "migrate" {
 			return slot
 		}
-		return NoSlot // it is sent to the slot's owner
+		return NoSlot // the request is redirected to the slot's owner
 	case cmd.Name == "migrate" || len(c.Keys) == 0:
 		return slot
-	case !c.Tx.TryLock(c.Keys): // it comes again
+	case !c.Tx.TryLock(c.Keys): // the request will be retried
 		return NoSlot
 	}
 	defer c.Tx.Unlock()
@@ -122,7 +126,8 @@ func (c Request) NeedsMark(cmd *command.Row, r *Routes) int {
 	return NoSlot
 }
 
-// CommitMarks has all nodes know of a slot's marks. A mark on which they cannot agree ends: nothing has come of it.
+// CommitMarks commits a slot's marks and waits until all nodes have applied them. A mark that cannot be committed is
+// dropped, which is safe because no request has used it.
 func (n *Node) CommitMarks(slot int) {
 	for _, o := range n.Routes.Load().Marks {
 		if o.Slot != slot {
@@ -135,7 +140,7 @@ func (n *Node) CommitMarks(slot int) {
 	}
 }
 
-// opening is the entry for a mark. If the node that gets the keys has its own, both are agreed on at once.
+// opening returns the log entry for a mark. If the target has the matching mark, the entry commits both.
 func (n *Node) opening(o cluster.Opening) *cluster.Change {
 	s, self := n.state(), n.self()
 	slots := cluster.Ranges{{First: o.Slot, Last: o.Slot}}
@@ -151,7 +156,7 @@ func (n *Node) opening(o cluster.Opening) *cluster.Change {
 	var a nodeResponse
 	theirs := cluster.Opening{Slot: o.Slot, Shard: o.Peer, Import: true, Peer: o.Shard}
 	if err := m.AskMember(to, nodeRequest{Marked: &theirs}, &a); err != nil || !a.Marked {
-		return &out // it has agreed on its own before, or will
+		return &out // the target has already committed its side, or will later
 	}
 	in := cluster.Change{Change: group.Change{Action: cluster.Import, ID: to.ID}, Peer: self, Slots: slots}
 	return &cluster.Change{Change: group.Change{Action: cluster.Together}, Steps: []cluster.Change{in, out}}
