@@ -1,4 +1,4 @@
-// CLUSTER's subcommands that move slots, as valkey 9 has them.
+// The CLUSTER subcommands for atomic slot migration, as in Valkey 9.
 
 package clusternode
 
@@ -45,7 +45,7 @@ func cmdCLUSTERMIGRATESLOTS(c Request) error {
 	}
 	var moves []cluster.Move
 	for words := c.Args[2:]; len(words) > 0; {
-		if !command.EqualFold(bytes.TrimSuffix(words[0], []byte{0}), "slotsrange") { // valkey-cli 9.1 sends the end of its C string too
+		if !command.EqualFold(bytes.TrimSuffix(words[0], []byte{0}), "slotsrange") { // valkey-cli 9.1 includes the terminating NUL
 			return command.ErrSyntax
 		}
 		set, rest, err := moveSlots(words[1:], r)
@@ -90,7 +90,8 @@ func newMoveID() string {
 	return hex.EncodeToString(raw)
 }
 
-// beginMoves has the cluster begin some moves, so that the first is the newest, as in valkey. Those that have begun go on where another cannot.
+// beginMigrations starts migrations in reverse order, so that the first is the newest, as in Valkey. If one cannot
+// start, those already started continue.
 func (n *Node) beginMoves(moves []cluster.Move) error {
 	for _, m := range slices.Backward(moves) {
 		if err := n.begin(m); err != nil {
@@ -100,7 +101,7 @@ func (n *Node) beginMoves(moves []cluster.Move) error {
 	return nil
 }
 
-// moveSlots reads pairs of first and last slot, up to a word that is no number.
+// parseSlotRanges parses pairs of first and last slot, up to the first argument that is not a number.
 func moveSlots(words [][]byte, r *Routes) (set core.Slots, rest [][]byte, err error) {
 	var had [][2]int
 	for len(words) > 0 {
@@ -147,7 +148,7 @@ func moveSlots(words [][]byte, r *Routes) (set core.Slots, rest [][]byte, err er
 	return set, words, nil
 }
 
-// slotOr is the first slot of the first range, or another where there is none yet.
+// slotOr returns the first slot of the first range, or slot if there is no range yet.
 func slotOr(had [][2]int, slot int) int {
 	if len(had) > 0 {
 		return had[0][0]
@@ -184,7 +185,7 @@ func cmdCLUSTERGETSLOTMIGRATIONS(c Request) error {
 		c.BulkString("message")
 		c.BulkString(j.Message)
 		c.BulkString("cow_size")
-		c.Integer(0) // nothing is copied for a move
+		c.Integer(0) // a migration uses no copy-on-write memory
 		c.BulkString("remaining_repl_size")
 		c.Integer(j.pending())
 	}
@@ -214,7 +215,7 @@ func cmdCLUSTERCANCELSLOTMIGRATIONS(c Request) error {
 	return nil
 }
 
-// CLUSTER SYNCSLOTS GIVE move | ACK move question
+// CLUSTER SYNCSLOTS GIVE migration-id | ACK migration-id sequence-number
 func cmdCLUSTERSYNCSLOTS(c Request) error {
 	switch {
 	case !c.node.store.Slotted():
@@ -237,7 +238,7 @@ func cmdCLUSTERSYNCSLOTS(c Request) error {
 	return c.attachTarget(j)
 }
 
-// attachTarget has the slots of a move sent to the client.
+// attachTarget hands the client's connection to a migration job, which streams the slots to it.
 func (c Request) attachTarget(j *MigrationJob) error {
 	if len(c.W.Out) > 0 || c.Conn.Stats().OutPending > 0 {
 		return replication.ErrPendingOutput
@@ -247,7 +248,7 @@ func (c Request) attachTarget(j *MigrationJob) error {
 	default:
 		return errNoSuchMove
 	}
-	c.client().Mute() // the stream is all that it gets, after an OK of the job's
+	c.client().Mute() // it receives only the job's OK and then the stream
 	c.Conn.SetClass(engine.Replica)
 	c.Conn.SetIdleExempt(true)
 	return nil

@@ -1,4 +1,4 @@
-// slotMoves: slots on their way from one node of a cluster to another, as this node knows them.
+// Migrations: this node's view of the atomic slot migrations that it takes part in.
 
 package clusternode
 
@@ -12,71 +12,75 @@ import (
 	"github.com/cachesrv/cachesrv/engine"
 )
 
-// What the cluster's decision offers to those who move slots.
+// migrationCommitter commits the outcome of a migration to the cluster state.
 type migrationCommitter interface {
-	// Handover gives the slots of a move to its target, in one entry of the log. An error says that the move has been called off: the source keeps them.
+	// Handover assigns the slots of a migration to its target, in one log entry. An error means that the migration has
+	// been aborted and the source keeps the slots.
 	Handover(move string) error
-	// Fail calls a move off.
+	// Fail aborts a migration.
 	Fail(move, reason string)
 }
 
-// Migrations belongs to the engine. The cluster decides which moves there are and how each ends; here is what a node does for them.
+// Migrations runs this node's side of slot migrations. The cluster state determines which migrations exist and how each
+// ends.
 //
-// The target connects to the source and gets a snapshot of the slots and then their changes, like a replica, but as commands and of these slots alone (slotmove_source.go,
-// slotmove_target.go). What it has of them is aside until they are its own: see core.SetAside. When little is left, requests that write to the slots wait on the source
-// (slotmove_hold.go), the target gets the rest, and one entry of the cluster's log gives it all slots of the move at once. Neither side goes by what it believes about the other: writes go on,
-// here or there, when that entry, or the one that calls the move off, is known.
+// The target connects to the source and receives a snapshot of the slots followed by their changes, like a replica, but
+// as commands and for these slots only (migration_source.go, migration_target.go). Imported keys are hidden until the
+// target owns the slots: see core.Store.SetAside. When little is left to send, the source pauses writes to the slots
+// (Host.HoldSlots), the target receives the rest, and one Raft log entry assigns it all the slots atomically. Neither
+// side acts on assumptions about the other: writes resume, on one side or the other, only once that entry or the one
+// that aborts the migration has been applied.
 type Migrations struct {
 	node       *Node
-	Committer  migrationCommitter    // set before the first move
-	Reached    func(j *MigrationJob) // told of every new state: tests; nil
+	Committer  migrationCommitter    // set before the first migration
+	Reached    func(j *MigrationJob) // test hook, called on every state change; may be nil
 	Breakpoint breakpoint
-	BatchBytes int64 // slotsAtOnce, less in tests
+	BatchBytes int64 // SlotBatchBytes, less in tests
 
-	Mu       sync.Mutex      // guards what follows; not taken with shards locked
-	Jobs     []*MigrationJob // newest first, those that have ended included
-	obsolete core.Slots      // what lies there is to be removed
-	Removing bool            // somebody is at it
-	Current  int             // the slot that he empties; only he changes it
-	awaited  int             // the one that comes next, since somebody waits for that; noSlot: any
+	Mu       sync.Mutex      // guards the fields below; not taken with shards locked
+	Jobs     []*MigrationJob // newest first, including finished jobs
+	obsolete core.Slots      // slots whose keys are to be removed
+	Removing bool            // RemoveObsolete is running
+	Current  int             // the slot that RemoveObsolete is emptying; only that goroutine changes it
+	awaited  int             // the slot to empty next, because Vacate waits for it; NoSlot: any
 }
 
-// Migration is a move as the cluster has it.
+// Migration describes a migration as recorded in the cluster state.
 type Migration struct {
 	ID             string
 	Slots          core.Slots
-	Ranges         string // the same as text
-	Source, Target string // ids of nodes
-	Host           string // where the source is
+	Ranges         string // Slots as text
+	Source, Target string // node ids
+	Host           string // address of the source
 	Port           int
 }
 
-// MigrationJob is this node's part in a move: it belongs to one goroutine, which ends when the cluster has decided.
+// MigrationJob is this node's side of a migration. One goroutine owns it, and exits once the outcome is committed.
 type MigrationJob struct {
 	Migration
 	Owner   *Migrations
-	Exports bool // this is the source
+	Exports bool // this node is the source
 
-	Decided    chan struct{} // closed when the move has ended
-	handedOver bool          // with its slots at the target; set before that
-	Ended      chan struct{} // closed when the goroutine has
+	Decided    chan struct{} // closed when the outcome is committed
+	handedOver bool          // the target owns the slots; set before Decided is closed
+	Ended      chan struct{} // closed when the goroutine has exited
 
-	targetConns chan *engine.Conn           // the source's: the target has come
-	acked       chan struct{}               // the source's: the target has answered
-	lastAck     atomic.Int64                // the last question that it has
-	to          atomic.Pointer[engine.Conn] // the source's: the target's connection
-	Disconnect  atomic.Pointer[func()]      // ends the connection to the other side
+	targetConns chan *engine.Conn           // source only: delivers the target's connection
+	acked       chan struct{}               // source only: signals an acknowledgement from the target
+	lastAck     atomic.Int64                // sequence number of the last acknowledged GETACK
+	to          atomic.Pointer[engine.Conn] // source only: the target's connection
+	Disconnect  atomic.Pointer[func()]      // closes the connection to the peer
 
-	importing bool // what has come is aside; the moves' mu guards it
+	importing bool // the imported keys are hidden; guarded by Owner.Mu
 
-	// For CLUSTER GETSLOTMIGRATIONS. The moves' mu guards them, but for heard.
+	// For CLUSTER GETSLOTMIGRATIONS. Owner.Mu guards them, except lastAckTime.
 	created, updated time.Time
 	lastAckTime      atomic.Int64 // Unix seconds
 	State            string
 	Message          string
 }
 
-// The states of a job, in the words of valkey.
+// The states of a job, named as in Valkey.
 const (
 	moveConnecting = "connecting"
 	MoveWaits      = "waiting-to-snapshot"
@@ -92,14 +96,14 @@ const (
 	moveFailed     = "failed"
 )
 
-// keptJobs is how many moves GETSLOTMIGRATIONS shows.
+// maxJobHistory is how many migrations GETSLOTMIGRATIONS lists.
 const keptJobs = 1000
 
 func (m *Migrations) init(node *Node) {
 	m.node, m.Committer, m.BatchBytes, m.Current, m.awaited = node, node, SlotBatchBytes, NoSlot, NoSlot
 }
 
-// Begin takes this node's part in a move that the cluster has begun.
+// Begin starts this node's job for a migration that the cluster has committed.
 func (m *Migrations) Begin(move Migration, exports bool) {
 	now := time.Now()
 	j := &MigrationJob{Migration: move, Owner: m, Exports: exports, Decided: make(chan struct{}), Ended: make(chan struct{}), targetConns: make(chan *engine.Conn, 1), acked: make(chan struct{}, 1), created: now, updated: now, State: moveConnecting}
@@ -126,7 +130,7 @@ func (m *Migrations) Begin(move Migration, exports bool) {
 	}
 }
 
-// End tells how a move has ended. Whoever asks for a key of it is sent to its owner from now on.
+// End records the committed outcome of a migration. From now on, requests for its keys are routed to their owner.
 func (m *Migrations) End(id string, handed bool, reason string) {
 	j := m.Find(id)
 	if j == nil || j.over() {
@@ -147,10 +151,10 @@ func (m *Migrations) End(id string, handed bool, reason string) {
 	}
 }
 
-// CancelledByUser is the reason of a move that CANCELSLOTMIGRATIONS has ended.
+// CancelledByUser is the failure reason of a migration that CANCELSLOTMIGRATIONS has aborted.
 const CancelledByUser = "cancelled by a user"
 
-// Find gives the job of a move, nil if this node has no part in it.
+// Find returns the job of a migration, or nil if this node is not involved in it.
 func (m *Migrations) Find(id string) *MigrationJob {
 	m.Mu.Lock()
 	defer m.Mu.Unlock()
@@ -160,7 +164,7 @@ func (m *Migrations) Find(id string) *MigrationJob {
 	return nil
 }
 
-// open are the moves that have not been decided.
+// open returns the ids of the migrations that have no outcome yet.
 func (m *Migrations) open() (ids []string) {
 	m.Mu.Lock()
 	defer m.Mu.Unlock()
@@ -172,7 +176,7 @@ func (m *Migrations) open() (ids []string) {
 	return ids
 }
 
-// over tells that the move has been decided.
+// over reports whether the outcome has been committed.
 func (j *MigrationJob) over() bool {
 	select {
 	case <-j.Decided:
@@ -182,10 +186,11 @@ func (j *MigrationJob) over() bool {
 	}
 }
 
-// proposalRetry is how often the cluster is asked for a decision: while it has no majority there is none.
+// proposalRetry is the interval between proposals of an outcome, which cannot be committed without a quorum.
 const proposalRetry = time.Second
 
-// conclude asks for the decision until it is there; false: the server stops.
+// awaitOutcome calls ask, which proposes an outcome, until one is committed. It returns false if the server stops
+// first.
 func (j *MigrationJob) conclude(ask func()) bool {
 	for stopping := j.Owner.node.data.Stopping(); ; {
 		if !j.over() && !j.Owner.node.data.Closing() {
@@ -201,7 +206,7 @@ func (j *MigrationJob) conclude(ask func()) bool {
 	}
 }
 
-// onEnd says how to end the connection to the other side when the move is decided.
+// onEnd registers the function that closes the connection to the peer once the outcome is committed.
 func (j *MigrationJob) onEnd(cut func()) {
 	j.Disconnect.Store(&cut)
 	if j.over() {
@@ -209,7 +214,7 @@ func (j *MigrationJob) onEnd(cut func()) {
 	}
 }
 
-// pending is how many bytes are on their way to the target.
+// pending returns the number of bytes queued for the target.
 func (j *MigrationJob) pending() int64 {
 	if to := j.to.Load(); to != nil && !j.over() {
 		return int64(to.Stats().OutPending)
@@ -217,7 +222,7 @@ func (j *MigrationJob) pending() int64 {
 	return 0
 }
 
-// enter takes note of a state.
+// enter records a state change.
 func (j *MigrationJob) enter(state, message string) {
 	j.Owner.Mu.Lock()
 	j.State, j.Message, j.updated = state, message, time.Now()

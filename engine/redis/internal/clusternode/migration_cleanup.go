@@ -1,4 +1,4 @@
-// Removing what lies in slots that this node does not serve, and hiding it until then.
+// Removal of the keys in slots that this node does not serve. They are hidden until they are removed.
 
 package clusternode
 
@@ -13,21 +13,22 @@ import (
 )
 
 const (
-	dropBatch   = 64                    // how many keys go at once
-	cleanupPoll = 10 * time.Millisecond // how often a move to here looks whether its slots are empty
+	dropBatch   = 64                    // keys removed per batch
+	cleanupPoll = 10 * time.Millisecond // how often an import checks whether its slots are empty
 	NoSlot      = -1
 )
 
 var wordUNLINK = []byte("UNLINK")
 
-// Drop removes what lies in some slots, in the background. Nobody serves these slots here by now. What is on its way here stays.
+// Drop removes the keys of the given slots in the background. This node must no longer serve them. Slots that are being
+// imported are skipped.
 func (m *Migrations) Drop(slots *core.Slots) {
 	m.Mu.Lock()
 	defer m.Mu.Unlock()
 	m.dropLocked(slots)
 }
 
-// dropLocked is drop with mu held.
+// dropLocked is Drop with Mu held.
 func (m *Migrations) dropLocked(slots *core.Slots) {
 	coming, some := m.importing(), false
 	for slot := range core.SlotCount {
@@ -42,14 +43,14 @@ func (m *Migrations) dropLocked(slots *core.Slots) {
 	}
 }
 
-// keep ends that for slots that are served here again.
+// keep cancels the removal for slots that this node serves again.
 func (m *Migrations) keep(slots *core.Slots) {
 	m.Mu.Lock()
 	defer m.Mu.Unlock()
 	m.keepLocked(slots)
 }
 
-// keepLocked is keep with mu held.
+// keepLocked is keep with Mu held.
 func (m *Migrations) keepLocked(slots *core.Slots) {
 	if m.obsolete.Meets(slots) {
 		m.obsolete.Leave(slots)
@@ -57,7 +58,7 @@ func (m *Migrations) keepLocked(slots *core.Slots) {
 	}
 }
 
-// importing are the slots that are on their way here. mu is held.
+// importing returns the slots that are being imported. Mu is held.
 func (m *Migrations) importing() (slots core.Slots) {
 	for _, j := range m.Jobs {
 		if j.importing {
@@ -67,7 +68,7 @@ func (m *Migrations) importing() (slots core.Slots) {
 	return slots
 }
 
-// isImporting tells whether a slot is on its way here.
+// isImporting reports whether a slot is being imported.
 func (m *Migrations) isImporting(slot int) bool {
 	m.Mu.Lock()
 	defer m.Mu.Unlock()
@@ -75,7 +76,7 @@ func (m *Migrations) isImporting(slot int) bool {
 	return coming.Has(slot)
 }
 
-// hide has the store hide what is to be removed and what is on its way here. mu is held.
+// hide makes the store hide the obsolete and the importing slots. Mu is held.
 func (m *Migrations) hide() {
 	aside := m.importing()
 	aside.Join(&m.obsolete)
@@ -86,7 +87,8 @@ func (m *Migrations) hide() {
 	m.node.store.SetAside(&aside)
 }
 
-// PrepareImport has the slots of a move empty, and hides what comes into them until arrived. An earlier move, or the end of the server in the midst of one, may have left something there.
+// PrepareImport empties the slots of a migration, and hides the keys imported into them until finishImport. An earlier
+// migration, or a shutdown or crash during one, may have left keys there.
 func (m *Migrations) PrepareImport(j *MigrationJob) (err error) {
 	over := m.until(j.Decided, func() bool {
 		if err = m.checkStrays(&j.Slots); err != nil {
@@ -98,7 +100,8 @@ func (m *Migrations) PrepareImport(j *MigrationJob) (err error) {
 	return cmp.Or(over, err)
 }
 
-// checkStrays gives an error if keys lie in some slots that are nowhere else: see cluster.Shard. They would make way too.
+// checkStrays returns an error if the slots hold keys that exist on no other node (see cluster.Shard), because the
+// import would delete those too.
 func (m *Migrations) checkStrays(slots *core.Slots) error {
 	r := m.node.Routes.Load()
 	if r == nil || r.Shard == nil {
@@ -112,7 +115,7 @@ func (m *Migrations) checkStrays(slots *core.Slots) error {
 	return nil
 }
 
-// until looks again and again whether what is being removed is gone.
+// until polls until gone reports that the removal has finished.
 func (m *Migrations) until(over <-chan struct{}, gone func() bool) error {
 	tick := time.NewTicker(cleanupPoll)
 	defer tick.Stop()
@@ -128,14 +131,15 @@ func (m *Migrations) until(over <-chan struct{}, gone func() bool) error {
 	return nil
 }
 
-// Removes tells whether keys of a slot are being removed, or will be.
+// Removes reports whether the keys of a slot are being removed or are scheduled for removal.
 func (m *Migrations) Removes(slot int) bool {
 	m.Mu.Lock()
 	defer m.Mu.Unlock()
 	return m.obsolete.Has(slot)
 }
 
-// Vacate waits until they are gone: keys that come one by one would go with them. The loop of the client that asks stands still meanwhile, so no other slot comes first.
+// Vacate waits until a slot's obsolete keys are removed, because keys imported one by one would be removed with them.
+// The calling client's event loop is blocked meanwhile, so this slot takes priority.
 func (m *Migrations) Vacate(slot int) error {
 	m.Await(slot)
 	defer m.Await(NoSlot)
@@ -158,7 +162,7 @@ func (m *Migrations) Await(slot int) {
 	m.awaited = slot
 }
 
-// free takes the slots for a move if they are empty and nobody is about to remove anything from them.
+// free reserves the slots for an import if they are empty and RemoveObsolete is not working on any of them.
 func (m *Migrations) free(j *MigrationJob) bool {
 	m.Mu.Lock()
 	defer m.Mu.Unlock()
@@ -173,7 +177,7 @@ func (m *Migrations) free(j *MigrationJob) bool {
 	return true
 }
 
-// finishImport ends that: the slots are served here, or what came of them goes.
+// finishImport unhides the imported keys if the migration succeeded, and otherwise removes them.
 func (m *Migrations) finishImport(j *MigrationJob) {
 	m.Mu.Lock()
 	defer m.Mu.Unlock()
@@ -187,7 +191,8 @@ func (m *Migrations) finishImport(j *MigrationJob) {
 	m.dropLocked(&j.Slots)
 }
 
-// RemoveObsolete removes the keys of doomed slots one by one: a replica, or a server that reads the append-only file, may be one that knows no command for a whole slot.
+// RemoveObsolete removes the keys of obsolete slots by name, because a replica, or a server that loads the append-only
+// file, may have no command that flushes a whole slot.
 func (m *Migrations) RemoveObsolete() {
 	removeSome := m.node.host.NewKeyRemover(m.stillObsolete)
 	pace := m.node.store.Pace()
@@ -195,7 +200,7 @@ func (m *Migrations) RemoveObsolete() {
 		for db := range m.node.store.Databases() {
 			for cursor := uint64(0); m.node.store.CountSlot(db, m.Current) > 0 && m.mayRemove() && m.stillObsolete(); {
 				var err error
-				if cursor, err = removeSome(db, m.Current, cursor, dropBatch); err != nil || !pace.Rest() { // the server closes
+				if cursor, err = removeSome(db, m.Current, cursor, dropBatch); err != nil || !pace.Rest() { // the server is shutting down
 					return
 				}
 			}
@@ -203,12 +208,13 @@ func (m *Migrations) RemoveObsolete() {
 	}
 }
 
-// mayRemove: a replica's keys are removed by its primary.
+// mayRemove is false during shutdown and on a replica, whose keys are removed by its primary.
 func (m *Migrations) mayRemove() bool {
 	return !m.node.data.Closing() && !m.node.repl.Replica.Following.Load()
 }
 
-// stillObsolete tells whether the slot that remove is at is still to be emptied, and not served here again. While the slot's keys are locked that does not change.
+// stillObsolete reports whether the current slot is still to be emptied, and has not been assigned to this node again.
+// The result holds while the slot's keys are locked.
 func (m *Migrations) stillObsolete() bool {
 	m.Mu.Lock()
 	defer m.Mu.Unlock()
@@ -220,7 +226,7 @@ func (m *Migrations) stillObsolete() bool {
 	return m.obsolete.Has(m.Current)
 }
 
-// NextSlot chooses the next slot that has something to be removed; false: there is none, and remove ends.
+// NextSlot selects the next obsolete slot that has keys. If there is none it returns false, and RemoveObsolete exits.
 func (m *Migrations) NextSlot() bool {
 	m.Mu.Lock()
 	defer m.Mu.Unlock()

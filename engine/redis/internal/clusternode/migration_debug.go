@@ -1,12 +1,12 @@
-// DEBUG SLOTMOVE-STOP: moves of slots stop at one of their steps, so that tests can kill a node exactly there.
+// DEBUG SLOTMOVE-STOP: pauses slot migrations in a given state, so that tests can kill a node at exactly that point.
 
 package clusternode
 
 import "sync"
 
-// breakpoint stops nothing as long as it is the zero value.
+// breakpoint pauses migrations in one state. The zero value pauses nothing.
 type breakpoint struct {
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	state   string
 	changed chan struct{} // closed when another state is set
 }
@@ -20,7 +20,7 @@ func (s *breakpoint) Set(state string) {
 	s.state, s.changed = state, make(chan struct{})
 }
 
-// halt waits if moves stop at a state.
+// halt blocks while the breakpoint is set to state.
 func (s *breakpoint) halt(state string, stopping <-chan struct{}) {
 	s.mu.Lock()
 	at, goOn := s.state, s.changed

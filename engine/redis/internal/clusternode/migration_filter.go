@@ -1,4 +1,4 @@
-// slotFilter: what the change log has about some slots.
+// SlotFilter: extracts the changes of a set of slots from the change log.
 
 package clusternode
 
@@ -11,30 +11,30 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-// SlotFilter picks the commands that change certain slots out of the stream of changes, byte for byte. In a cluster a command, and a transaction, has keys of one slot. SELECT goes with
-// the first that needs it.
+// SlotFilter copies the commands that change certain slots from the change stream, byte for byte. In a cluster, all
+// keys of a command or transaction are in one slot. SELECT is emitted before the first command that needs it.
 type SlotFilter struct {
 	Table *command.Table
 	Slots *core.Slots
 
-	db     int // of the stream that comes in, and 1; 0: not known yet
-	sentDB int // of the one that goes out, likewise
+	db     int // database of the input stream plus 1; 0: not known yet
+	sentDB int // the same for the output stream
 
-	rest   []byte // the beginning of a command
+	rest   []byte // an incomplete command
 	words  [][]byte
-	group  []byte // what has come since MULTI
+	group  []byte // output buffered since MULTI
 	inside bool
-	some   bool // the group has changes of these slots
-	before int  // told, before the group
+	some   bool // the transaction changes these slots
+	before int  // sentDB before the transaction
 }
 
-// errFlushed ends a move: what the target has would have to go too.
+// errFlushed aborts a migration, because the target's copy would have to be flushed too.
 var errFlushed = errors.New("the source's data was flushed")
 
-// Forget is for something else that has gone out.
+// Forget resets the output's selected database. Call it after other data has been written to the output stream.
 func (f *SlotFilter) Forget() { f.sentDB = 0 }
 
-// Pass takes what comes next in the stream, and appends to out what is to be passed on.
+// Pass consumes the next bytes of the stream, and appends the commands to forward to out.
 func (f *SlotFilter) Pass(out, in []byte) ([]byte, error) {
 	if len(f.rest) > 0 {
 		f.rest = append(f.rest, in...)
@@ -59,11 +59,11 @@ func (f *SlotFilter) Pass(out, in []byte) ([]byte, error) {
 	return out, nil
 }
 
-// command takes one command: its bytes and its words.
+// command processes one command, given as raw bytes and as arguments.
 func (f *SlotFilter) command(out, raw []byte, words [][]byte) ([]byte, error) {
 	cmd, _ := f.Table.Recorded(words)
 	switch {
-	case cmd == nil: // a question to replicas, or what only they know
+	case cmd == nil: // REPLCONF GETACK, or another command that only replicas understand
 		return out, nil
 	case cmd.Name == "select":
 		db, err := strconv.Atoi(string(words[1]))
@@ -91,7 +91,7 @@ func (f *SlotFilter) command(out, raw []byte, words [][]byte) ([]byte, error) {
 	return f.add(out, raw), nil
 }
 
-// add appends a command, behind a SELECT if its database is another one.
+// add appends a command, preceded by SELECT if the database has changed.
 func (f *SlotFilter) add(out, raw []byte) []byte {
 	if f.db != f.sentDB {
 		f.sentDB = f.db
@@ -100,7 +100,7 @@ func (f *SlotFilter) add(out, raw []byte) []byte {
 	return append(out, raw...)
 }
 
-// ChangesSlot is the slot that a recorded command is about, noSlot without one.
+// ChangesSlot returns the slot that a recorded command changes, or NoSlot.
 func ChangesSlot(cmd *command.Row, words [][]byte) int {
 	if cmd.Full == "cluster|flushslot" {
 		if slot, err := slotNumber(words[2]); err == nil {

@@ -1,4 +1,4 @@
-// How moves of slots follow the cluster's state.
+// Reconciliation of slot migrations with the cluster state.
 
 package clusternode
 
@@ -11,7 +11,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group"
 )
 
-// reconcile is told of every new state, when requests follow it already. It begins and ends this node's parts in moves, and removes what is left here of slots that another shard serves.
+// reconcile is called for every new state, after routing has switched to it. It starts and ends this node's migration
+// jobs, and removes leftover keys in slots that another shard owns.
 func (m *Migrations) reconcile(s *cluster.State) {
 	n := m.node
 	if !n.knowsProcess(s) {
@@ -48,7 +49,7 @@ func (m *Migrations) reconcile(s *cluster.State) {
 		}
 	}
 	for _, o := range s.Open {
-		if o.Shard == own.ID { // its keys come or go one by one
+		if o.Shard == own.ID { // its keys are migrating one by one
 			others.Remove(o.Slot)
 		}
 	}
@@ -60,7 +61,7 @@ func (m *Migrations) reconcile(s *cluster.State) {
 	}
 }
 
-// clearedStrays are slots in which the others believe this node to have strays, and it has none.
+// clearedStrays returns the slots for which the cluster state records stray keys on this node, but which are empty.
 func (m *Migrations) clearedStrays() (empty core.Slots) {
 	r := m.node.Routes.Load()
 	if !r.IsPrimary || r.Shard.Strays == empty {
@@ -74,21 +75,21 @@ func (m *Migrations) clearedStrays() (empty core.Slots) {
 	return empty
 }
 
-// reportClearedStrays tells the others of such slots.
+// reportClearedStrays commits that those slots are empty.
 func (m *Migrations) reportClearedStrays() {
 	n := m.node
-	m.node.shared.Drain() // a request that was admitted while the slot was open may have brought a key
+	m.node.shared.Drain() // a request admitted while the slot was open may have added a key
 	empty := m.clearedStrays()
 	if empty == (core.Slots{}) {
 		return
 	}
 	change := &cluster.Change{Change: group.Change{Action: cluster.Stable, ID: n.self()}, Slots: cluster.RangesOf(&empty), Empty: true}
 	if err := n.propose(change, false); err != nil {
-		m.node.log.Debug("The other nodes have not yet been notified that this node has no keys in some slots", "error", err) // it is tried again after the next change
+		m.node.log.Debug("The other nodes have not yet been notified that this node has no keys in some slots", "error", err) // retried after the next state change
 	}
 }
 
-// rangesText writes ranges as valkey shows those of a move: a single slot is one too.
+// rangesText formats the ranges of a migration as Valkey does: a single slot is written as a range too.
 func rangesText(ranges cluster.Ranges) string {
 	list := make([]string, len(ranges))
 	for i, r := range ranges {

@@ -1,4 +1,4 @@
-// The source's side of a move: it sends its slots, and stops serving them when the cluster says so.
+// The source's side of a slot migration: it sends the slots, and stops serving them once the handover is committed.
 
 package clusternode
 
@@ -18,14 +18,15 @@ import (
 )
 
 const (
-	// pauseThreshold is how much may have been written to the slots since the target was last asked whether it has everything, for writes to wait until it has: some ms of work.
+	// pauseThreshold is the number of bytes written to the slots since the last GETACK up to which the source pauses
+	// writes for the final catch-up. It amounts to a few milliseconds of work.
 	pauseThreshold = 64 << 10
 
-	// handoverTimeout is how long writes wait for the target before the move is called off.
+	// handoverTimeout is how long writes stay paused for the target before the migration is aborted.
 	handoverTimeout = 5 * time.Second
 
-	targetPoll = time.Second            // how often is looked whether the target can still come
-	ackPoll    = 100 * time.Millisecond // how often is looked whether the target is still there
+	targetPoll = time.Second            // how often to check whether a target that has not connected is down
+	ackPoll    = 100 * time.Millisecond // how often to check whether the target is still connected
 )
 
 var (
@@ -34,7 +35,7 @@ var (
 	errLateTarget = errors.New("the target did not apply the final changes in time")
 )
 
-// send is the life of the source's job.
+// send runs the source's job.
 func (j *MigrationJob) send() {
 	letGo, err := j.export()
 	if errors.Is(err, engine.ErrGone) {
@@ -45,13 +46,14 @@ func (j *MigrationJob) send() {
 			j.Owner.Committer.Fail(j.ID, err.Error())
 			return
 		}
-		_ = j.Owner.Committer.Handover(j.ID) // what became of it is told to everybody
+		_ = j.Owner.Committer.Handover(j.ID) // the outcome arrives through the cluster state
 	}) {
 		letGo()
 	}
 }
 
-// export sends the slots. Without an error the target has everything, and requests that write there wait until letGo; with one they may wait too.
+// export sends the slots. On success the target has all data, and writes to the slots are paused until release is
+// called. They may also be paused after an error.
 func (j *MigrationJob) export() (letGo func(), err error) {
 	node, letGo := j.Owner.node, func() {}
 	conn, err := j.awaitTarget()
@@ -67,7 +69,7 @@ func (j *MigrationJob) export() (letGo func(), err error) {
 	if err := s.snapshot(); err != nil {
 		return letGo, err
 	}
-	s.rest = func() {} // from now on somebody may wait
+	s.rest = func() {} // no more throttling: clients may be waiting from now on
 	j.enter(MoveStreams, "")
 	for {
 		before := s.sent
@@ -94,7 +96,8 @@ func (j *MigrationJob) export() (letGo func(), err error) {
 	return letGo, nil
 }
 
-// awaitTarget waits for the target. That removes first what it still has of the slots, which may take long.
+// awaitTarget waits for the target to connect. The target first removes its leftover keys in the slots, which may take
+// a long time.
 func (j *MigrationJob) awaitTarget() (*engine.Conn, error) {
 	tick := time.NewTicker(targetPoll)
 	defer tick.Stop()
@@ -117,17 +120,17 @@ func (j *MigrationJob) awaitTarget() (*engine.Conn, error) {
 	}
 }
 
-// slotSender sends the stream of a move.
+// slotSender sends the stream of a migration.
 type slotSender struct {
 	j           *MigrationJob
 	conn        *engine.Conn
 	bulk        *engine.Bulk
 	reader      *changelog.Reader
-	filter      SlotFilter // its slots are those that were sent
+	filter      SlotFilter // passes the slots whose snapshot has been sent
 	sent        int64      // bytes
 	out         []byte
-	ackRequests int64  // questions
-	rest        func() // called between pieces of work, see Engine.resting
+	ackRequests int64  // GETACKs sent
+	rest        func() // called between units of work: see snapshot.Manager.Resting
 }
 
 func (s *slotSender) close() {
@@ -144,8 +147,9 @@ func (s *slotSender) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// snapshot sends what the slots hold, some of them at a time, and in between what has changed in those that were sent. Only while a slot is being read do those who write there have
-// to hand over what the walk has not reached; were all read as of one moment, nearly every write would for as long as it takes to send everything.
+// snapshot sends the slots in batches, and between batches the changes to the slots already sent. A writer has to save
+// the old value of a key that the scan has not reached only while that key's batch is being read. With one
+// point-in-time snapshot of all slots, nearly every write would have to for the whole transfer.
 func (s *slotSender) snapshot() error {
 	node := s.j.Owner.node
 	s.j.enter(MoveWaits, "")
@@ -155,15 +159,15 @@ func (s *slotSender) snapshot() error {
 	defer node.data.Finish()
 	s.j.enter(MoveSnapshot, "")
 	s.reader = node.repl.Changes.FollowNew(changelog.Observer, nil)
-	node.repl.Changes.Reselect()                        // the filter knows the database before anything is to be passed on
-	s.reader.HoldMost(2 * uint64(s.j.Owner.BatchBytes)) // if a slot takes longer, they come from the disk
+	node.repl.Changes.Reselect()                        // so that the filter knows the database before it forwards anything
+	s.reader.HoldMost(2 * uint64(s.j.Owner.BatchBytes)) // if a slot takes longer, the changes are read from disk
 	for some := range node.slotBatches(&s.j.Slots, s.j.Owner.BatchBytes) {
 		var began uint64
 		if err := node.snapshots.WriteSlots(context.Background(), s, some, s.rest, func() { began = node.repl.Changes.End() }); err != nil {
 			return err
 		}
 		s.filter.Forget()
-		if err := s.forward(began); err != nil { // the snapshot has what happened in its slots before
+		if err := s.forward(began); err != nil { // the snapshot already contains the earlier changes to its slots
 			return err
 		}
 		s.filter.Slots.Join(some)
@@ -174,14 +178,16 @@ func (s *slotSender) snapshot() error {
 	return nil
 }
 
-// copyPauseFactor has the copy of 1 GB take some 14 s beside 20,000 writes a second, with both nodes and the clients on two processors. With rests no longer than the work it takes 10 s, and the
-// 99th percentile of all requests is 8 to 15 ms instead of 2 to 5.
+// copyPauseFactor is the ratio of pauses to work during the snapshot. With 4, copying 1 GB takes about 14 s under
+// 20,000 writes a second, with both nodes and the clients on two cores. With 1 it takes 10 s, but the p99 latency of
+// all requests is 8 to 15 ms instead of 2 to 5.
 const copyPauseFactor = 4
 
-// SlotBatchBytes is how many bytes, about, are sent of one moment, unless a single slot has more. Twice as many of changes are kept in memory meanwhile.
+// SlotBatchBytes is the approximate size of one snapshot batch, unless a single slot is larger. Up to twice as many
+// bytes of changes are kept in memory meanwhile.
 const SlotBatchBytes = 32 << 20
 
-// slotBatches gives slots in groups of about so many bytes.
+// slotBatches yields the slots in batches of about the given number of bytes.
 func (node *Node) slotBatches(slots *core.Slots, most int64) iter.Seq[*core.Slots] {
 	return func(yield func(*core.Slots) bool) {
 		average := node.store.Memory().Used / int64(max(1, node.store.Items()))
@@ -205,7 +211,7 @@ func (node *Node) slotBatches(slots *core.Slots, most int64) iter.Seq[*core.Slot
 	}
 }
 
-// forward sends what has changed, up to an offset, in the slots that were sent.
+// forward sends the changes, up to offset end, to the slots whose snapshot has been sent.
 func (s *slotSender) forward(end uint64) error {
 	for {
 		b, err := s.reader.Next(end)
@@ -237,10 +243,10 @@ func (s *slotSender) flush() error {
 	return err
 }
 
-// lastMarker stands behind a question when nothing more comes.
+// lastMarker is appended to the final GETACK of the stream.
 const lastMarker = "LAST"
 
-// confirm asks the target whether it has done everything that was sent, and waits until it has.
+// confirm sends a GETACK and waits until the target has applied everything before it.
 func (s *slotSender) confirm(last bool, patience time.Duration) error {
 	s.ackRequests++
 	words := [][]byte{[]byte("REPLCONF"), []byte("GETACK"), strconv.AppendInt(nil, s.ackRequests, 10), []byte(lastMarker)}
@@ -270,7 +276,7 @@ func (s *slotSender) confirm(last bool, patience time.Duration) error {
 	return nil
 }
 
-// acknowledge is the target's to a question.
+// acknowledge records the target's response to a GETACK.
 func (j *MigrationJob) acknowledge(question int64) {
 	j.lastAckTime.Store(time.Now().Unix())
 	j.lastAck.Store(question)

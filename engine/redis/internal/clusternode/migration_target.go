@@ -1,4 +1,4 @@
-// The target's side of a move: it fetches slots, and serves them when the cluster says so.
+// The target's side of a slot migration: it fetches the slots, and serves them once the handover is committed.
 
 package clusternode
 
@@ -15,18 +15,18 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 )
 
-// receive is the life of the target's job.
+// receive runs the target's job.
 func (j *MigrationJob) receive() {
 	letGo := func() {}
 	f := slotFetch{j: j, hold: func() { letGo = j.Owner.node.host.HoldSlots(&j.Slots, true) }}
 	err := f.fetch()
 	defer func() {
-		if f.conn != nil { // which stays open until then, or the source would say that the target has hung up, and not why
+		if f.conn != nil { // kept open until the outcome, or the source would report a closed connection instead of the cause
 			_ = f.conn.Close()
 		}
 	}()
 	if j.conclude(func() {
-		if f.complete { // the source has gone before it could ask for the slots to be handed over
+		if f.complete { // the source disconnected before it could propose the handover
 			_ = j.Owner.Committer.Handover(j.ID)
 			return
 		}
@@ -42,20 +42,21 @@ type slotFetch struct {
 	j          *MigrationJob
 	conn       *psync.Conn
 	to         replication.Applier
-	in         replication.Streamer // only its buffer
-	pos        int64                // of that
+	in         replication.Streamer // only its buffer is used
+	pos        int64                // stream offset of that buffer
 	room       *core.Tx
-	pendingAck string // that nobody has answered
-	last       bool   // it is the last one
-	complete   bool   // everything is here
+	pendingAck string // sequence number of the unanswered GETACK
+	last       bool   // that GETACK is the final one
+	complete   bool   // all data has been received
 	hold       func()
 }
 
-// connectRetry is when the source is asked again that has not heard of the move yet.
+// connectRetry is the retry delay when the source does not know of the migration yet.
 const connectRetry = 20 * time.Millisecond
 
-// fetch gets the slots and follows their changes until the source hangs up, which is an error in any case. The source hears of it only when the slots are empty here: what it has begun to send has
-// to be taken, or those who write to the slots wait there.
+// fetch receives the slots and applies their changes until the source disconnects, so it always returns an error. It
+// connects only once the slots are empty here: when the source has begun to send, the target must keep reading, or
+// writes to the slots block on the source.
 func (f *slotFetch) fetch() error {
 	node := f.j.Owner.node
 	if err := f.j.Owner.PrepareImport(f.j); err != nil {
@@ -94,7 +95,7 @@ func (f *slotFetch) fetch() error {
 	}
 }
 
-// connect asks the source.
+// connect dials the source and requests the slots.
 func (f *slotFetch) connect() error {
 	j, s := f.j, f.j.Owner.node.settings
 	ctx, cancel := context.WithTimeout(context.Background(), j.Owner.node.repl.Timeout())
@@ -112,7 +113,7 @@ func (f *slotFetch) connect() error {
 	return err
 }
 
-// errNoRoom ends a move to a node that is full.
+// errTargetOOM aborts a migration to a node that has reached maxmemory.
 var errNoRoom = errors.New("the target has no memory left (maxmemory) for the slots")
 
 var ErrTargetLeaving = errors.New("the target is shutting down or handing over its primary role")
@@ -123,7 +124,7 @@ func (f *slotFetch) leaving() bool {
 	return f.j.Owner.node.host.Stopping() || f.j.Owner.node.repl.Primary.Failover.InProgress()
 }
 
-// apply does what is whole of what has come, n bytes of it just now.
+// apply executes the complete commands in the buffer, to which n bytes have just been added.
 func (f *slotFetch) apply(n int) error {
 	node := f.j.Owner.node
 	if f.leaving() {
@@ -153,14 +154,15 @@ func (f *slotFetch) apply(n int) error {
 	return f.acknowledge()
 }
 
-// seen takes the source's question, whether everything before it is done.
+// seen records a GETACK from the source.
 func (f *slotFetch) seen(words [][]byte) {
 	if len(words) > 2 && command.EqualFold(words[1], "getack") {
 		f.pendingAck, f.last = string(words[2]), len(words) > 3
 	}
 }
 
-// acknowledge says so. After the last question nothing more comes, and what has come is as safe as a client's own writes.
+// acknowledge answers the pending GETACK. Nothing follows the final one, which is answered only once the imported data
+// is as durable as an acknowledged client write.
 func (f *slotFetch) acknowledge() error {
 	j, state := f.j, MoveFollows
 	if f.last {
@@ -177,7 +179,7 @@ func (f *slotFetch) acknowledge() error {
 	return f.conn.AnswerSlots(j.ID, question)
 }
 
-// settle waits until replies about everything that has come could be sent.
+// settle waits until the durability gate would release replies for all data received.
 func (f *slotFetch) settle() error {
 	node := f.j.Owner.node
 	pos, gate := node.repl.Changes.End(), replication.ReplyGate{File: node.data.Log(), Group: &node.repl.Group}

@@ -1,4 +1,5 @@
-// Nodes that change their primary by themselves: replicas that go to a primary which has none, and all nodes of a shard that has lost its last slot.
+// Automatic changes of primary: replicas migrate to an orphaned primary, and the nodes of a shard that has lost its
+// last slot follow the new owner.
 
 package clusternode
 
@@ -11,32 +12,35 @@ import (
 )
 
 const (
-	// orphanDelay is for how long a primary has no replica before another's comes: its own may only have started again.
+	// orphanDelay is how long a primary must be without replicas before one migrates to it: its own may just be
+	// restarting.
 	orphanDelay = 5 * time.Second
 
-	// emptyShardPoll is how often a node without slots looks whether its last keys are gone.
+	// emptyShardPoll is how often a node without slots checks whether its last keys have been removed.
 	emptyShardPoll = 100 * time.Millisecond
 )
 
-// replicaMigration is this node's move to another primary. The node's mu guards it.
+// replicaMigration is this node's planned switch to another primary. Node.mu guards it.
 type replicaMigration struct {
-	to        string // that primary, "" while this node stays
-	successor string // the shard that took the last slot of this node's; "": it serves some, or never did
+	to        string // the new primary, "" if no switch is planned
+	successor string // the shard that took this shard's last slot; "" if it still has slots, or never had any
 	timer     *time.Timer
 }
 
-// emptied takes note of who has the last slot that this node's shard has lost, even if it had that slot only between the two states. n.mu is held.
+// emptied records which shard took the last slot of this node's shard, even if this shard owned that slot only between
+// the two states. n.mu is held.
 func (n *Node) emptied(before, now *Routes) {
 	switch {
 	case now.Shard == nil || !now.Shard.Empty() || before.Shard == nil || before.Shard.ID != now.Shard.ID:
 		n.replicaMigration.successor = ""
-	case before.Shard.Emptied == now.Shard.Emptied, !n.knowsProcessLocked(before.state): // a node that starts again learns what has been once more
+	case before.Shard.Emptied == now.Shard.Emptied, !n.knowsProcessLocked(before.state): // a restarted node replays earlier states
 	case n.settings.Bool("cluster-allow-replica-migration"):
 		n.replicaMigration.successor = now.Shard.Heir
 	}
 }
 
-// successor is the primary that this node follows since its shard has no slots any more, "" if it stays: it may have keys that are nowhere else, or get some. n.mu is held.
+// successor returns the primary to replicate now that this node's shard has no slots, or "" if the node must stay, for
+// example because it may hold the only copy of some keys or is importing. n.mu is held.
 func (n *Node) successor() string {
 	r := n.Routes.Load()
 	to := r.state.Shard(n.replicaMigration.successor)
@@ -46,7 +50,8 @@ func (n *Node) successor() string {
 	return to.Group.Primary
 }
 
-// planMigration looks whether this node should move, as the settings and the cluster's state are now. n.mu is held.
+// planMigration schedules or cancels a switch of primary, according to the current settings and cluster state. n.mu is
+// held.
 func (n *Node) planMigration() {
 	s, to, patience := n.settings, "", orphanDelay
 	if s.Bool("cluster-allow-replica-migration") {
@@ -68,14 +73,14 @@ func (n *Node) planMigration() {
 	}
 }
 
-// replanMigration is adopt for when a setting has changed.
+// replanMigration calls planMigration after a setting has changed.
 func (n *Node) replanMigration(string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.planMigration()
 }
 
-// moveTo has this node follow a primary, if there is still the same reason.
+// switchPrimary makes this node a replica of to, if that is still the plan.
 func (n *Node) moveTo(to string) {
 	n.mu.Lock()
 	still, orphan, id := n.replicaMigration.to == to, n.successor() != to, n.ID
@@ -83,7 +88,7 @@ func (n *Node) moveTo(to string) {
 	if !still {
 		return
 	}
-	if orphan || !n.Routes.Load().IsPrimary || !n.repl.HasKeys() { // a replica's keys are its primary's, which stays if it has any
+	if orphan || !n.Routes.Load().IsPrimary || !n.repl.HasKeys() { // a replica's keys belong to its primary, which stays if it has any
 		why := "this one's shard has lost its last slot"
 		if orphan {
 			why = "that one has no replica"
@@ -96,6 +101,6 @@ func (n *Node) moveTo(to string) {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.replicaMigration.to = "" // if the reason is still there, it is tried again
+	n.replicaMigration.to = "" // retried if the reason persists
 	n.planMigration()
 }

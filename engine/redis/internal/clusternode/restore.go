@@ -76,7 +76,7 @@ func (n *Node) claims() slotClaims {
 		assigned.Join(&sh.Slots)
 	}
 	n.mu.Lock()
-	restored := n.restored // also those that it is about to be given
+	restored := n.restored // includes slots that it is about to be assigned
 	n.mu.Unlock()
 	for slot := range core.SlotCount {
 		if restored.Has(slot) && n.store.InSlot(slot) == 0 {
