@@ -262,7 +262,7 @@ func (n *Node) checkSlotEmpty(owner *cluster.Shard, slot int) error {
 	}
 	var a nodeResponse
 	if err := m.AskMember(owner.Lead(), nodeRequest{Holds: &slot}, &a); err != nil {
-		return nil //nolint:nilerr // it does not answer, and somebody else is to have the slot
+		return nil //nolint:nilerr // the owner is unreachable, and the slot must be reassigned
 	}
 	if a.Keys > 0 {
 		return command.Errorf("ERR Can't assign hashslot %d to a different node while %d keys are left on the one that serves it. They may be in other databases: CLUSTER MIGRATESLOTS and valkey-cli 9 move all of them.", slot, a.Keys)

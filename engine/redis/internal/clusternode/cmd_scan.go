@@ -1,4 +1,4 @@
-// CLUSTERSCAN: iterates over the keys of a whole cluster, a few at each call.
+// CLUSTERSCAN: iterates over the keys of a whole cluster, a few per call.
 
 package clusternode
 
@@ -54,11 +54,12 @@ func cmdCLUSTERSCAN(c Request) error {
 	return nil
 }
 
-// scanSlots goes on from a place, through slots in a row that one shard serves, unless it is to stay in the first. It gives the next cursor.
+// scanSlots scans from a cursor through consecutive slots of this shard, or only the first if stay is set. It returns
+// the next cursor.
 func (c Request) scanSlots(k *generic.KeyScan, at slotCursor, stay bool) string {
 	r := c.node.Routes.Load()
 	if r.ShardOf(at.slot) != r.Shard {
-		return at.text("0") // the slot has left since a transaction was begun: whoever serves it will go on
+		return at.text("0") // the slot has migrated since the transaction began: its new owner continues the scan
 	}
 	for {
 		at.position = c.Tx.ScanSlot(c.DB, at.slot, at.position, k.Count-k.Seen, k.Visit)
@@ -76,8 +77,9 @@ func (c Request) scanSlots(k *generic.KeyScan, at slotCursor, stay bool) string 
 	}
 }
 
-// slotCursor is where CLUSTERSCAN goes on. Its text is MARK-{TAG}-POSITION: clients send it to the node that serves the tag's slot, as they would a key. The position in the slot means
-// something only to a store with that mark; another one begins with the slot anew.
+// slotCursor is a CLUSTERSCAN cursor. Its text is MARK-{TAG}-POSITION, so clients route it to the owner of the tag's
+// slot, as they would a key. The position is valid only in a store whose fingerprint is MARK; any other store restarts
+// the slot.
 type slotCursor struct {
 	slot     int
 	position uint64
@@ -88,7 +90,7 @@ func (s slotCursor) text(mark string) string {
 	return mark + "-{" + string(bytes.TrimRight(tag[:], "\x00")) + "}-" + strconv.FormatUint(s.position, 10)
 }
 
-// clusterCursor reads a cursor; false: it is none.
+// clusterCursor parses a cursor; ok is false if it is malformed.
 func (c Request) clusterCursor(word []byte) (at slotCursor, ok bool) {
 	mark, rest, _ := bytes.Cut(word, []byte("-"))
 	_, digits, ok := bytes.Cut(rest, []byte("-"))
@@ -102,13 +104,14 @@ func (c Request) clusterCursor(word []byte) (at slotCursor, ok bool) {
 	return slotCursor{core.Slot(word), position}, err == nil
 }
 
-// storeMark tells stores apart that keep the same keys in another order.
+// storeFingerprint distinguishes stores that iterate over the same keys in different orders.
 func (c Request) storeMark() string {
-	const least = 36 * 36 * 36 * 36 * 36 // with six digits
+	const least = 36 * 36 * 36 * 36 * 36 // the smallest six-digit number in base 36
 	return strconv.FormatUint(least+c.Tx.Hash([]byte("cursor"))%(35*least), 36)
 }
 
-// slotTags gives for each slot the first of the shortest names that lie in it, filled up with zeroes: all of three letters or digits at most.
+// slotTags returns, for each slot, the first of the shortest names that hash to it, padded with zero bytes. All have at
+// most three letters or digits.
 var slotTags = sync.OnceValue(func() *[core.SlotCount][3]byte {
 	const letters = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 	tags := new([core.SlotCount][3]byte)

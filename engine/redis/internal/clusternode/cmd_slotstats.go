@@ -1,4 +1,4 @@
-// CLUSTER SLOT-STATS: how many keys the slots of this node's shard have, and what they cost.
+// CLUSTER SLOT-STATS: key counts and resource usage of the slots of this node's shard.
 
 package clusternode
 
@@ -23,7 +23,7 @@ type slotMetric struct {
 	of   func(node *Node, slot int) int64
 }
 
-// slotMetrics are what there is to tell of a slot. All but the first are counted only on request.
+// slotMetrics are the per-slot metrics. All but the first need cluster-slot-stats-enabled.
 var slotMetrics = []slotMetric{
 	{"key-count", func(node *Node, slot int) int64 { return int64(node.store.InSlot(slot)) }},
 	{"cpu-usec", func(node *Node, slot int) int64 {
@@ -62,7 +62,8 @@ func cmdCLUSTERSLOTSTATS(c Request) error {
 	return nil
 }
 
-// chosenSlots are the slots that are asked for, in their order, by one of the first metrics.
+// chosenSlots returns the requested slots in reply order. ORDERBY may name only one of the first metrics entries of
+// slotMetrics.
 func (c Request) chosenSlots(metrics int) ([]int, error) {
 	switch {
 	case len(c.Args) == 5 && command.EqualFold(c.Args[2], "slotsrange"):
@@ -84,7 +85,7 @@ func (c Request) chosenSlots(metrics int) ([]int, error) {
 	return nil, c.errSubcommand()
 }
 
-// ownSlots are those that this node's shard serves, from first to last.
+// ownSlots returns the slots from first to last that this node's shard owns.
 func (c Request) ownSlots(first, last int) (slots []int) {
 	r := c.node.Routes.Load()
 	for slot := first; slot <= last; slot++ {

@@ -15,17 +15,17 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-// OpenSlot is the slot that a request needs, while its keys move one by one.
+// OpenSlot is a request's slot while its keys are migrating one by one.
 type OpenSlot struct {
 	slot        int
-	migratingTo string // the shard to which keys leave; "": they do not
-	importing   bool   // keys come, and the client was sent here for them
+	migratingTo string // the target shard; "" if the slot is not migrating
+	importing   bool   // the slot is importing, and the client was redirected here with ASK
 	many        bool   // the request has several keys
 }
 
 func (s *OpenSlot) Active() bool { return s.importing || s.migratingTo != "" }
 
-// Route is findSlot for requests that need a second look.
+// Route is the slow path of the dispatcher's findSlot.
 func (c Request) Route(cmd *command.Row, r *Routes) error {
 	slot, many, err := c.slotOf(cmd)
 	if err != nil {
@@ -55,7 +55,7 @@ func (c Request) Route(cmd *command.Row, r *Routes) error {
 			return command.ErrReadsOnly
 		}
 	}
-	if (r.IsPrimary || c.ReadOnly && !writes) && !channels { // a replica must not take a key that has left for one that never was
+	if (r.IsPrimary || c.ReadOnly && !writes) && !channels { // a replica must not mistake a migrated key for a nonexistent one
 		out, in := r.Opened(slot, false), r.Opened(slot, true)
 		leave, come := out != nil && to == r.Shard, in != nil && (c.Asking || cmd.Flags&command.Asking != 0)
 		switch {
@@ -77,7 +77,7 @@ func (c Request) Route(cmd *command.Row, r *Routes) error {
 	return c.Redirect("MOVED", slot, to)
 }
 
-// unserved is the error for a slot that nobody serves.
+// unserved returns the error for an unassigned slot.
 func (c Request) unserved(slot int, now *Routes) error {
 	left := c.node.left.Load()
 	if left == nil || now.Shard != nil && !now.Shard.Empty() || time.Since(left.at) > departureGrace {
@@ -89,7 +89,8 @@ func (c Request) unserved(slot int, now *Routes) error {
 	return command.ErrUnserved
 }
 
-// changesDatabase tells whether a request, or one before it in a transaction, goes on to another database. While keys of its slot move one by one, nobody knows on which node that has them.
+// changesDatabase reports whether a request, or an earlier one in its transaction, accesses another database. While the
+// slot's keys are migrating one by one, it is unknown which node has them in that database.
 func (c Request) changesDatabase(cmd *command.Row) bool {
 	if c.node.store.Databases() == 1 {
 		return false
@@ -100,7 +101,8 @@ func (c Request) changesDatabase(cmd *command.Row) bool {
 		})
 }
 
-// usesShardChannels tells whether a request, or one of a transaction's, is about the channels of a shard, which its replicas serve too.
+// usesShardChannels reports whether a request, or one in its transaction, uses shard channels, which replicas serve
+// too.
 func (c Request) usesShardChannels(cmd *command.Row) bool {
 	if cmd != c.node.table.Exec {
 		return cmd.Flags&command.PubSub != 0
@@ -108,7 +110,7 @@ func (c Request) usesShardChannels(cmd *command.Row) bool {
 	return slices.ContainsFunc(c.Multi.Requests, func(q command.Queued) bool { return q.Cmd.Flags&command.PubSub != 0 && len(q.Cmd.Keys) > 0 })
 }
 
-// Redirect names the primary of a shard.
+// Redirect returns a redirection to the primary of a shard.
 func (c Request) Redirect(word string, slot int, to *cluster.Shard) error {
 	p := to.Lead()
 	if p == nil || p.Lost() {
@@ -118,7 +120,7 @@ func (c Request) Redirect(word string, slot int, to *cluster.Shard) error {
 	return command.Redirection(word + " " + strconv.Itoa(slot) + " " + host + ":" + strconv.Itoa(port))
 }
 
-// endpoint is where the client reaches a node.
+// endpoint returns a node's preferred endpoint for this client.
 func (c Request) endpoint(m *group.Member) (host string, port int) {
 	switch c.node.settings.Get("cluster-preferred-endpoint-type") {
 	case "hostname":
@@ -131,7 +133,7 @@ func (c Request) endpoint(m *group.Member) (host string, port int) {
 	return host, c.portOf(m)
 }
 
-// hostOf is a node's address for clients like this one.
+// hostOf returns a node's address for this client's IP version.
 func (c Request) hostOf(m *group.Member) string {
 	if c.Conn != nil {
 		if at, ok := c.Conn.Remote().(*net.TCPAddr); ok && at.IP.To4() == nil {
@@ -141,7 +143,7 @@ func (c Request) hostOf(m *group.Member) string {
 	return cmp.Or(m.Clients.IPv4, m.Host)
 }
 
-// portOf is a node's port for clients like this one.
+// portOf returns a node's TLS or plaintext port, matching this client's connection.
 func (c Request) portOf(m *group.Member) int {
 	if c.Conn != nil && c.Conn.TLS() && m.TLSPort != 0 {
 		return cmp.Or(m.Clients.TLSPort, m.TLSPort)
@@ -149,7 +151,8 @@ func (c Request) portOf(m *group.Member) int {
 	return cmp.Or(m.Clients.Port, m.Port)
 }
 
-// slotOf is the slot of all keys of a request, or of a transaction's requests; -1 without keys. many: there are several different ones.
+// slotOf returns the common slot of the keys of a request or transaction, or -1 if there are no keys. many reports more
+// than one distinct key.
 func (c Request) slotOf(cmd *command.Row) (slot int, many bool, err error) {
 	slot = -1
 	var first []byte
@@ -196,7 +199,7 @@ func (c Request) slotOf(cmd *command.Row) (slot int, many bool, err error) {
 	return slot, many, nil
 }
 
-// shardChannels are the channels of a request whose slot says which node serves them.
+// shardChannels returns the channel arguments that route a request by slot.
 func shardChannels(cmd *command.Row, args [][]byte) [][]byte {
 	switch {
 	case len(cmd.Keys) == 0 || cmd.HasKeys():
@@ -207,7 +210,8 @@ func shardChannels(cmd *command.Row, args [][]byte) [][]byte {
 	return args[1:]
 }
 
-// CheckKeys looks whether the keys of an open slot are here, once they are locked: they may leave until then.
+// CheckKeys checks whether the keys of an open slot are on this node. The keys must be locked, because they may migrate
+// until then.
 func (c Request) CheckKeys(keys []core.Key) error {
 	s := c.Open
 	if s.migratingTo == "" && !s.importing {

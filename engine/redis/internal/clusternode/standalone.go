@@ -1,4 +1,5 @@
-// A server that is no node, as clients in cluster mode see it: it and its replicas are a cluster of one shard, which has all slots. So clients of both kinds use it.
+// Cluster emulation on a standalone server: it and its replicas appear as one shard that owns all slots, so that both
+// cluster and standalone clients can use it.
 
 package clusternode
 
@@ -16,10 +17,11 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-// followNodes takes note of whether cluster-nodes names any.
+// followNodes records whether cluster-nodes is set.
 func (n *Node) followNodes(list string) { n.Standalone.Store(list != "") }
 
-// describe makes the routes that the commands of cluster mode tell of: the servers in cluster-nodes, led by the one that has no primary. All servers give them the same ids.
+// describe builds the routes that the cluster commands report: the servers in cluster-nodes, with the one that
+// replicates no other as primary. All servers derive the same node ids.
 func (n *Node) describe() {
 	g := &group.State{Version: 1, Term: 1}
 	for word := range strings.FieldsSeq(n.settings.Get("cluster-nodes")) {
@@ -36,7 +38,7 @@ func (n *Node) describe() {
 	n.Routes.Store(NewRoutes(&cluster.State{Version: 1, Epoch: 1, Shards: []*cluster.Shard{sh}}, own, true))
 }
 
-// listed reads a word of cluster-nodes, host|ip|port.
+// listed parses an entry of cluster-nodes, host|ip|port.
 func (n *Node) listed(word string) group.Member {
 	parts := strings.Split(word, "|")
 	port, _ := strconv.Atoi(parts[2])
@@ -61,7 +63,7 @@ func NodeID(of string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// include gives the id of the server at an address, which the list may lack.
+// include returns the id of the server at an address, and adds the server to g if it is missing.
 func (n *Node) include(g *group.State, host string, port int) string {
 	for i := range g.Members {
 		if m := &g.Members[i]; m.Port == port && (m.Host == host || m.Hostname == host) {
@@ -73,8 +75,9 @@ func (n *Node) include(g *group.State, host string, port int) string {
 	return m.ID
 }
 
-// RedirectWrite has a client in cluster mode take a write to the primary; nil: the client is another one, or the request has no key. Who is in cluster mode connects to the addresses in
-// cluster-nodes; to others, such as one that always leads to the primary, come the rest.
+// RedirectWrite redirects a cluster client's write to the primary. It returns nil for other clients and for requests
+// without keys. Cluster clients connect to the addresses in cluster-nodes; other clients use other addresses, such as a
+// primary endpoint.
 func (n *Node) RedirectWrite(c Request, cmd *command.Row) error {
 	host, port, follows := n.repl.Replica.PrimaryAddr()
 	local, tcp := c.Conn.Local().(*net.TCPAddr)

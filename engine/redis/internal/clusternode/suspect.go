@@ -1,4 +1,4 @@
-// Suspects: nodes that this node cannot reach, while the cluster has not agreed that they have failed (`fail?`).
+// Suspects: nodes that this node cannot reach, but whose failure has not been committed (`fail?`).
 
 package clusternode
 
@@ -22,7 +22,7 @@ const (
 type unreachable map[string]time.Time
 
 // suspected reports whether a node is shown as `fail?`, and since when it has not responded. It only informs operators:
-// routing and failovers follow the agreed state.
+// routing and failovers follow the committed state.
 func (n *Node) suspected(r *Routes, id string) (since time.Time, is bool) {
 	u := n.unreachable.Load()
 	if u == nil || r.state.IsDown(id) {
@@ -54,7 +54,7 @@ func (n *Node) watchSuspects() {
 	}
 }
 
-// doubtful returns the nodes that nothing vouches for. A Raft leader reports the nodes that it cannot reach, which
+// doubtful returns the nodes whose health is unknown. A Raft leader reports the nodes that it cannot reach, which
 // leaves the two ends of a replication link that is out of sync. Without a leader all nodes are doubtful.
 func (r *Routes) doubtful(hasLeader bool) (list []group.Member) {
 	if r.Shard == nil {

@@ -1,4 +1,5 @@
-// How the data of a server that is in no cluster comes into one, while it is in use: a node follows it, and takes its place when that hands it over.
+// Online conversion of a standalone server to cluster mode: a node replicates it, and becomes the primary when that
+// server hands over.
 
 package clusternode
 
@@ -10,10 +11,12 @@ import (
 	"github.com/cachesrv/cachesrv/engine/cluster"
 )
 
-// takenOver is a file that says that the node has done so: from then on it goes by its cluster, whatever the setting says.
+// takenOver is the marker file of a completed takeover. From then on the node follows its cluster state and ignores
+// cluster-takes-over.
 const takenOver = "taken-over"
 
-// followFormer has the node be the successor of the server in cluster-takes-over, unless it has been that already: a cluster of its own with all slots, which follows that server as yet.
+// initTakeover prepares the node to replace the server in cluster-takes-over: it forms a cluster of its own with all
+// slots, and replicates that server unless the takeover has already happened.
 func (n *Node) followFormer() {
 	if n.settings.Get("cluster-takes-over") != "" {
 		n.takingOver.Store(true)

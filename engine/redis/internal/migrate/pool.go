@@ -1,4 +1,4 @@
-// migrations: connections that MIGRATE keeps for the next one, since whoever moves many keys sends one request after the other.
+// Pool: connections that MIGRATE keeps for reuse, because tools that migrate many keys send one request after another.
 
 package migrate
 
@@ -11,28 +11,28 @@ import (
 )
 
 const (
-	migrationKept = 10 * time.Second // how long a connection that nobody uses stays open
-	maxMigrations = 16               // of them, each with buffers of 68 KB
+	migrationKept = 10 * time.Second // how long an idle connection stays open
+	maxMigrations = 16               // idle connections, each with 68 KB of buffers
 )
 
-// Target is where a connection leads, and as whom: nobody gets one that was opened with another one's password.
+// Target is a connection's address and credentials. A connection is never reused with different credentials.
 type Target struct {
 	Host, Port     string
-	login          int // words behind AUTH: none, a password, or a user and a password
+	login          int // number of AUTH arguments: none, a password, or a user and a password
 	user, password string
 }
 
-// Pool holds the connections that no request uses, the one used last at the end.
+// Pool holds the idle connections, the most recently used last.
 type Pool struct {
 	data    *persistence.Engine
 	cluster bool
 
 	mu    sync.Mutex
 	idle  []*migration
-	timed bool // trim will come
+	timed bool // trimMigrations is scheduled
 }
 
-// migrateTo gives a connection that is logged in and in the database.
+// migrateTo returns a connection that is authenticated and has selected db.
 func (s *Pool) migrateTo(at Target, db int64, timeout time.Duration) (*migration, error) {
 	if m := s.Take(at); m != nil {
 		m.timeout = timeout
@@ -45,7 +45,7 @@ func (s *Pool) migrateTo(at Target, db int64, timeout time.Duration) (*migration
 		if time.Since(began) >= timeout {
 			return nil, err
 		}
-		// The other server has hung up meanwhile, or a new connection is told the same.
+		// The peer has closed the idle connection, or a new connection will get the same error.
 	}
 	m, err := dialMigration(at, timeout)
 	if err != nil {
@@ -71,7 +71,7 @@ func (s *Pool) Take(at Target) *migration {
 	return nil
 }
 
-// keepMigration takes back a connection on which every request was answered.
+// keepMigration returns a connection to the pool. It must have no outstanding requests.
 func (s *Pool) keepMigration(m *migration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -91,7 +91,7 @@ func (s *Pool) trimLater() {
 	time.AfterFunc(migrationKept, func() { s.data.Start("closing idle migration connections", s.trimMigrations) })
 }
 
-// trimMigrations closes what was not used for long. It comes back as long as there is anything.
+// trimMigrations closes connections that have been idle too long. It reschedules itself while the pool is not empty.
 func (s *Pool) trimMigrations() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
