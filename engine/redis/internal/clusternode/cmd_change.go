@@ -52,7 +52,7 @@ func slotNumber(word []byte) (int, error) {
 }
 
 // parseSlots parses slots, or pairs of first and last slot, and rejects duplicates.
-func (c Request) slotWords(pairs bool) (cluster.Ranges, error) {
+func (c Request) parseSlots(pairs bool) (cluster.Ranges, error) {
 	var set core.Slots
 	words := c.Args[2:]
 	if pairs && len(words)%2 != 0 {
@@ -85,7 +85,7 @@ func (c Request) slotWords(pairs bool) (cluster.Ranges, error) {
 }
 
 func (c Request) assignSlots(action group.Action, pairs bool) error {
-	slots, err := c.slotWords(pairs)
+	slots, err := c.parseSlots(pairs)
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func (c Request) assignSlots(action group.Action, pairs bool) error {
 	case action == cluster.AddSlots && r.Shard != nil && !r.IsPrimary:
 		return errReplicaSlots
 	case action == cluster.DelSlots && (c.Multi == nil || !c.Multi.Running): // redis-cli --cluster fix uses a transaction to take over a slot from any owner
-		if slots = r.mayFree(slots); len(slots) == 0 {
+		if slots = r.releasable(slots); len(slots) == 0 {
 			c.OK()
 			return nil
 		}
@@ -104,7 +104,7 @@ func (c Request) assignSlots(action group.Action, pairs bool) error {
 
 // releasable filters out the slots that another live node serves. In Redis, DELSLOTS only makes a node briefly forget a
 // slot's owner, which continues to serve it.
-func (r *Routes) mayFree(slots cluster.Ranges) cluster.Ranges {
+func (r *Routes) releasable(slots cluster.Ranges) cluster.Ranges {
 	set := slots.Set()
 	for _, sh := range r.state.Shards {
 		if p := sh.Lead(); p != nil && !r.state.IsDown(p.ID) && (sh != r.Shard || !r.IsPrimary) {
@@ -140,7 +140,7 @@ func cmdCLUSTERFLUSHSLOTS(c Request) error {
 }
 
 // setslotArgs returns the arguments without TIMEOUT. ms is the timeout: 0 for no limit, -1 if absent.
-func (c Request) setslotWords() (words [][]byte, ms int64, err error) {
+func (c Request) setslotArgs() (words [][]byte, ms int64, err error) {
 	n := len(c.Args) - 2
 	if n >= 3 && command.EqualFold(c.Args[n+1], "timeout") {
 		return nil, 0, errNoTimeout
@@ -180,7 +180,7 @@ func (c Request) awaitReplicas(ms int64) (err error) {
 
 // CLUSTER SETSLOT slot <MIGRATING node-id | IMPORTING node-id | NODE node-id | STABLE> [TIMEOUT ms]
 func cmdCLUSTERSETSLOT(c Request) error {
-	words, ms, err := c.setslotWords()
+	words, ms, err := c.setslotArgs()
 	if err == nil {
 		err = c.awaitReplicas(ms)
 	}
@@ -190,7 +190,7 @@ func cmdCLUSTERSETSLOT(c Request) error {
 	r := c.node.Routes.Load()
 	slot, err := slotNumber(words[2])
 	if r.Shard != nil && !r.IsPrimary {
-		if err == nil && len(words) == 5 && command.EqualFold(words[3], "node") && r.agrees(slot, string(words[4])) { // tools send this to every node, and this one may have lost its last slot meanwhile
+		if err == nil && len(words) == 5 && command.EqualFold(words[3], "node") && r.isSettled(slot, string(words[4])) { // tools send this to every node, and this one may have lost its last slot meanwhile
 			c.OK()
 			return nil
 		}
@@ -236,7 +236,7 @@ func cmdCLUSTERSETSLOT(c Request) error {
 		return command.Errorf("ERR Can't assign hashslot %d to a different node while I still hold keys for this hash slot.", slot)
 	}
 	n := c.node
-	if r.agrees(slot, peer) { // tools send this to every node
+	if r.isSettled(slot, peer) { // tools send this to every node
 		n.unmark(slot)
 		c.OK()
 		return nil

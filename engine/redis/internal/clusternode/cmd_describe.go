@@ -168,22 +168,22 @@ func (c Request) slotRange(r *Routes, sh *cluster.Shard, first, last int) {
 		}
 		c.Integer(int64(port))
 		c.BulkString(m.ID)
-		c.otherNames(m)
+		c.extraEndpoints(m)
 	}
 }
 
 // extraEndpoints writes a node's endpoints other than the preferred one.
-func (c Request) otherNames(m *group.Member) {
-	var facts []string
+func (c Request) extraEndpoints(m *group.Member) {
+	var fields []string
 	preferred := c.node.settings.Get("cluster-preferred-endpoint-type")
 	if preferred != "ip" {
-		facts = append(facts, "ip", c.hostOf(m))
+		fields = append(fields, "ip", c.hostOf(m))
 	}
 	if preferred != "hostname" && m.Hostname != "" {
-		facts = append(facts, "hostname", m.Hostname)
+		fields = append(fields, "hostname", m.Hostname)
 	}
-	c.Mapping(len(facts) / 2)
-	for _, f := range facts {
+	c.Mapping(len(fields) / 2)
+	for _, f := range fields {
 		c.BulkString(f)
 	}
 }
@@ -226,20 +226,20 @@ func (c Request) shardNode(r *Routes, sh *cluster.Shard, m *group.Member) {
 		offset = int64(c.node.repl.Changes.End())
 	}
 	host, _ := c.endpoint(m)
-	facts := []any{"id", m.ID}
+	fields := []any{"id", m.ID}
 	if m.Port != m.TLSPort {
-		facts = append(facts, "port", cmp.Or(m.Clients.Port, m.Port))
+		fields = append(fields, "port", cmp.Or(m.Clients.Port, m.Port))
 	}
 	if m.TLSPort != 0 {
-		facts = append(facts, "tls-port", cmp.Or(m.Clients.TLSPort, m.TLSPort))
+		fields = append(fields, "tls-port", cmp.Or(m.Clients.TLSPort, m.TLSPort))
 	}
-	facts = append(facts, "ip", c.hostOf(m), "endpoint", host)
+	fields = append(fields, "ip", c.hostOf(m), "endpoint", host)
 	if m.Hostname != "" {
-		facts = append(facts, "hostname", m.Hostname)
+		fields = append(fields, "hostname", m.Hostname)
 	}
-	facts = append(facts, "role", role, "replication-offset", offset, "health", health)
-	c.Mapping(len(facts) / 2)
-	for _, f := range facts {
+	fields = append(fields, "role", role, "replication-offset", offset, "health", health)
+	c.Mapping(len(fields) / 2)
+	for _, f := range fields {
 		switch f := f.(type) {
 		case string:
 			c.BulkString(f)

@@ -37,7 +37,7 @@ func cmdCLUSTERMIGRATESLOTS(c Request) error {
 	}
 	switch {
 	case !r.IsPrimary:
-		return errMoveReplica
+		return errMigrateOnReplica
 	case open(true):
 		return errManualImport
 	case open(false):
@@ -48,7 +48,7 @@ func cmdCLUSTERMIGRATESLOTS(c Request) error {
 		if !command.EqualFold(bytes.TrimSuffix(words[0], []byte{0}), "slotsrange") { // valkey-cli 9.1 includes the terminating NUL
 			return command.ErrSyntax
 		}
-		set, rest, err := moveSlots(words[1:], r)
+		set, rest, err := parseSlotRanges(words[1:], r)
 		if err != nil {
 			return err
 		}
@@ -59,7 +59,7 @@ func cmdCLUSTERMIGRATESLOTS(c Request) error {
 		}
 		for _, other := range moves {
 			if theirs := other.Slots.Set(); theirs.Meets(&set) {
-				return errMovesOverlap
+				return errMigrationsOverlap
 			}
 		}
 		if len(rest) < 2 || !command.EqualFold(rest[0], "node") {
@@ -67,32 +67,32 @@ func cmdCLUSTERMIGRATESLOTS(c Request) error {
 		}
 		to := string(rest[1])
 		switch _, m := r.state.Find(to); {
-		case len(to) != moveIDBytes:
+		case len(to) != migrationIDBytes:
 			return command.Errorf("ERR Invalid node name: %s", command.CString(rest[1], len(rest[1])))
 		case m == nil:
 			return command.Errorf("ERR Unknown node name: %s", to)
 		case to == n.self():
-			return errMoveSelf
+			return errTargetSelf
 		case r.state.IsDown(to):
-			return errMoveDown
+			return errTargetDown
 		}
-		moves = append(moves, cluster.Move{ID: newMoveID(), Slots: cluster.RangesOf(&set), Source: n.self(), Target: to})
+		moves = append(moves, cluster.Move{ID: newMigrationID(), Slots: cluster.RangesOf(&set), Source: n.self(), Target: to})
 		words = rest[2:]
 	}
-	return c.Commit(func() error { return n.beginMoves(moves) })
+	return c.Commit(func() error { return n.beginMigrations(moves) })
 }
 
-const moveIDBytes = 40
+const migrationIDBytes = 40
 
-func newMoveID() string {
-	raw := make([]byte, moveIDBytes/2)
+func newMigrationID() string {
+	raw := make([]byte, migrationIDBytes/2)
 	_, _ = rand.Read(raw) // never fails
 	return hex.EncodeToString(raw)
 }
 
 // beginMigrations starts migrations in reverse order, so that the first is the newest, as in Valkey. If one cannot
 // start, those already started continue.
-func (n *Node) beginMoves(moves []cluster.Move) error {
+func (n *Node) beginMigrations(moves []cluster.Move) error {
 	for _, m := range slices.Backward(moves) {
 		if err := n.begin(m); err != nil {
 			return err
@@ -102,7 +102,7 @@ func (n *Node) beginMoves(moves []cluster.Move) error {
 }
 
 // parseSlotRanges parses pairs of first and last slot, up to the first argument that is not a number.
-func moveSlots(words [][]byte, r *Routes) (set core.Slots, rest [][]byte, err error) {
+func parseSlotRanges(words [][]byte, r *Routes) (set core.Slots, rest [][]byte, err error) {
 	var had [][2]int
 	for len(words) > 0 {
 		if _, ok := resp.ParseInt(words[0]); !ok {
@@ -204,7 +204,7 @@ func cmdCLUSTERCANCELSLOTMIGRATIONS(c Request) error {
 	}
 	m.Mu.Unlock()
 	if len(ids) == 0 {
-		return errNoMoves
+		return errNoMigrations
 	}
 	c.Outside(func() {
 		for _, id := range ids {
@@ -233,7 +233,7 @@ func cmdCLUSTERSYNCSLOTS(c Request) error {
 	case !command.EqualFold(c.Args[2], "give") || len(c.Args) != 4:
 		return command.ErrSyntax
 	case j == nil || !j.Exports || j.over():
-		return errNoSuchMove
+		return errNoSuchMigration
 	}
 	return c.attachTarget(j)
 }
@@ -246,7 +246,7 @@ func (c Request) attachTarget(j *MigrationJob) error {
 	select {
 	case j.targetConns <- c.Conn:
 	default:
-		return errNoSuchMove
+		return errNoSuchMigration
 	}
 	c.client().Mute() // it receives only the job's OK and then the stream
 	c.Conn.SetClass(engine.Replica)
@@ -255,12 +255,12 @@ func (c Request) attachTarget(j *MigrationJob) error {
 }
 
 var (
-	errMoveReplica   error = command.ReplyError("ERR Slot migration can only be used on primary nodes.")
-	errManualImport  error = command.ReplyError("ERR Slots are being manually imported")
-	errManualMigrate error = command.ReplyError("ERR Slots are being manually migrated")
-	errMovesOverlap  error = command.ReplyError("ERR Slot ranges in migrations overlap")
-	errMoveDown      error = command.ReplyError("ERR Target node does not answer.")
-	errMoveSelf      error = command.ReplyError("ERR Target node can not be this node.")
-	errNoMoves       error = command.ReplyError("ERR No migrations ongoing")
-	errNoSuchMove    error = command.ReplyError("ERR no such slot migration from this node")
+	errMigrateOnReplica  error = command.ReplyError("ERR Slot migration can only be used on primary nodes.")
+	errManualImport      error = command.ReplyError("ERR Slots are being manually imported")
+	errManualMigrate     error = command.ReplyError("ERR Slots are being manually migrated")
+	errMigrationsOverlap error = command.ReplyError("ERR Slot ranges in migrations overlap")
+	errTargetDown        error = command.ReplyError("ERR Target node does not answer.")
+	errTargetSelf        error = command.ReplyError("ERR Target node can not be this node.")
+	errNoMigrations      error = command.ReplyError("ERR No migrations ongoing")
+	errNoSuchMigration   error = command.ReplyError("ERR no such slot migration from this node")
 )

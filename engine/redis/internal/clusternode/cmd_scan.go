@@ -72,7 +72,7 @@ func (c Request) scanSlots(k *generic.KeyScan, at slotCursor, stay bool) string 
 			}
 		}
 		if k.Seen >= k.Count {
-			return at.text(c.storeMark())
+			return at.text(c.storeFingerprint())
 		}
 	}
 }
@@ -98,14 +98,14 @@ func (c Request) clusterCursor(word []byte) (at slotCursor, ok bool) {
 		return at, false
 	}
 	position, err := strconv.ParseUint(string(digits), 10, 64)
-	if string(mark) != c.storeMark() {
+	if string(mark) != c.storeFingerprint() {
 		position = 0
 	}
 	return slotCursor{core.Slot(word), position}, err == nil
 }
 
 // storeFingerprint distinguishes stores that iterate over the same keys in different orders.
-func (c Request) storeMark() string {
+func (c Request) storeFingerprint() string {
 	const least = 36 * 36 * 36 * 36 * 36 // the smallest six-digit number in base 36
 	return strconv.FormatUint(least+c.Tx.Hash([]byte("cursor"))%(35*least), 36)
 }

@@ -101,7 +101,7 @@ func (c Request) slotsByMetric(metrics int) ([]int, error) {
 	if by < 0 {
 		return nil, errSlotMetric
 	}
-	s, limit, limits, orders, rising := command.Scanner{Args: c.Args[4:]}, int64(core.SlotCount), 0, 0, false
+	s, limit, limits, orders, ascending := command.Scanner{Args: c.Args[4:]}, int64(core.SlotCount), 0, 0, false
 	for s.More() {
 		if v, ok := s.Option("limit"); ok {
 			if limit, ok = resp.ParseInt(v); !ok || limit < 1 || limit > core.SlotCount {
@@ -109,10 +109,10 @@ func (c Request) slotsByMetric(metrics int) ([]int, error) {
 			}
 			limits++
 		} else if s.Word("asc") {
-			rising = true
+			ascending = true
 			orders++
 		} else if s.Word("desc") {
-			rising = false
+			ascending = false
 			orders++
 		} else {
 			s.Fail(command.ErrSyntax)
@@ -133,7 +133,7 @@ func (c Request) slotsByMetric(metrics int) ([]int, error) {
 		list = append(list, one{slot, slotMetrics[by].of(c.node, slot)})
 	}
 	slices.SortStableFunc(list, func(a, b one) int {
-		if rising {
+		if ascending {
 			return cmp.Compare(a.value, b.value)
 		}
 		return cmp.Compare(b.value, a.value)

@@ -186,13 +186,13 @@ func (n *Node) forceNewCluster() error {
 	if err := n.until(func(r *Routes) bool { return r.state != nil && n.knowsProcess(r.state) }); err != nil {
 		return err
 	}
-	n.gather(n.repl.Group.Present(), o.Left)
+	n.inviteNodes(n.repl.Group.Present(), o.Left)
 	return nil
 }
 
 // inviteNodes invites all other nodes to the new cluster, each in its own goroutine because some may not respond for a
 // long time.
-func (n *Node) gather(m *member.Member, left string) {
+func (n *Node) inviteNodes(m *member.Member, left string) {
 	for _, o := range n.state().Members() {
 		if o.ID != n.self() {
 			n.data.Start("gathering a node", func() { n.fetch(m, o.ID, left) })
@@ -228,21 +228,21 @@ func (n *Node) fetch(m *member.Member, id, left string) {
 // handOverTo is the primary's side of a forced failover. Writes are paused until the outcome is committed.
 func (n *Node) handOverTo(to string) error {
 	r := n.Routes.Load()
-	sh, heir := r.state.Find(to)
+	sh, candidate := r.state.Find(to)
 	switch {
-	case heir == nil || sh != r.Shard || !r.IsPrimary:
+	case candidate == nil || sh != r.Shard || !r.IsPrimary:
 		return errNotOurReplica
 	case !n.repl.Primary.Failover.Begin():
 		return replication.ErrFailoverRuns
 	}
-	return n.repl.HandOver(heir.Address(), forcedHandover, func() error { return n.propose(promotionEntry(n.state(), to), false) })
+	return n.repl.HandOver(candidate.Address(), forcedHandover, func() error { return n.propose(promotionEntry(n.state(), to), false) })
 }
 
 // promotionEntry returns the log entry that promotes a node regardless of its data. The entry records the former
 // primary's process as exited; if it is still running, it rejoins.
 func promotionEntry(s *cluster.State, to string) *cluster.Change {
-	sh, heir := s.Find(to)
-	if heir == nil {
+	sh, candidate := s.Find(to)
+	if candidate == nil {
 		return &cluster.Change{}
 	}
 	var steps []cluster.Change
@@ -254,6 +254,6 @@ func promotionEntry(s *cluster.State, to string) *cluster.Change {
 			steps = append(steps, cluster.Change{Change: group.Change{Action: cluster.Down, ID: p.ID}})
 		}
 	}
-	steps = append(steps, cluster.Change{Change: group.Change{Action: group.Promote, ID: to, Term: sh.Group.Term, Revision: heir.Revision, Proven: true}})
+	steps = append(steps, cluster.Change{Change: group.Change{Action: group.Promote, ID: to, Term: sh.Group.Term, Revision: candidate.Revision, Proven: true}})
 	return &cluster.Change{Change: group.Change{Action: cluster.Together}, Steps: steps}
 }

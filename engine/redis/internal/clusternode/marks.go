@@ -59,11 +59,11 @@ func (n *Node) newRoutes(s *cluster.State, marks []cluster.Opening) *Routes {
 }
 
 // replaceMarks removes the marks of a slot for which drop returns true, and adds new ones.
-func (n *Node) replaceMarks(slot int, goes func(o cluster.Opening) bool, come ...cluster.Opening) {
+func (n *Node) replaceMarks(slot int, drop func(o cluster.Opening) bool, come ...cluster.Opening) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	r := n.Routes.Load()
-	marks := slices.DeleteFunc(slices.Clone(r.Marks), func(o cluster.Opening) bool { return o.Slot == slot && goes(o) })
+	marks := slices.DeleteFunc(slices.Clone(r.Marks), func(o cluster.Opening) bool { return o.Slot == slot && drop(o) })
 	if len(come) > 0 || len(marks) < len(r.Marks) {
 		n.Routes.Store(n.newRoutes(r.state, append(marks, come...)))
 	}

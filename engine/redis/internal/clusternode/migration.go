@@ -97,7 +97,7 @@ const (
 )
 
 // maxJobHistory is how many migrations GETSLOTMIGRATIONS lists.
-const keptJobs = 1000
+const maxJobHistory = 1000
 
 func (m *Migrations) init(node *Node) {
 	m.node, m.Committer, m.BatchBytes, m.Current, m.awaited = node, node, SlotBatchBytes, NoSlot, NoSlot
@@ -111,7 +111,7 @@ func (m *Migrations) Begin(move Migration, exports bool) {
 	m.Mu.Lock()
 	defer m.Mu.Unlock()
 	m.Jobs = slices.Insert(m.Jobs, 0, j)
-	for i := len(m.Jobs) - 1; i > 0 && len(m.Jobs) > keptJobs; i-- {
+	for i := len(m.Jobs) - 1; i > 0 && len(m.Jobs) > maxJobHistory; i-- {
 		if m.Jobs[i].over() {
 			m.Jobs = slices.Delete(m.Jobs, i, i+1)
 		}
@@ -146,8 +146,8 @@ func (m *Migrations) End(id string, handed bool, reason string) {
 	}
 	j.handedOver = handed
 	close(j.Decided)
-	if cut := j.Disconnect.Load(); cut != nil {
-		(*cut)()
+	if disconnect := j.Disconnect.Load(); disconnect != nil {
+		(*disconnect)()
 	}
 }
 
@@ -191,7 +191,7 @@ const proposalRetry = time.Second
 
 // awaitOutcome calls ask, which proposes an outcome, until one is committed. It returns false if the server stops
 // first.
-func (j *MigrationJob) conclude(ask func()) bool {
+func (j *MigrationJob) awaitOutcome(ask func()) bool {
 	for stopping := j.Owner.node.data.Stopping(); ; {
 		if !j.over() && !j.Owner.node.data.Closing() {
 			ask()
@@ -207,10 +207,10 @@ func (j *MigrationJob) conclude(ask func()) bool {
 }
 
 // onEnd registers the function that closes the connection to the peer once the outcome is committed.
-func (j *MigrationJob) onEnd(cut func()) {
-	j.Disconnect.Store(&cut)
+func (j *MigrationJob) onEnd(disconnect func()) {
+	j.Disconnect.Store(&disconnect)
 	if j.over() {
-		cut()
+		disconnect()
 	}
 }
 

@@ -30,9 +30,9 @@ func (m *Migrations) Drop(slots *core.Slots) {
 
 // dropLocked is Drop with Mu held.
 func (m *Migrations) dropLocked(slots *core.Slots) {
-	coming, some := m.importing(), false
+	incoming, some := m.importing(), false
 	for slot := range core.SlotCount {
-		if slots.Has(slot) && !coming.Has(slot) && m.node.store.InSlot(slot) > 0 {
+		if slots.Has(slot) && !incoming.Has(slot) && m.node.store.InSlot(slot) > 0 {
 			m.obsolete.Add(slot, slot)
 			some = true
 		}
@@ -72,19 +72,19 @@ func (m *Migrations) importing() (slots core.Slots) {
 func (m *Migrations) isImporting(slot int) bool {
 	m.Mu.Lock()
 	defer m.Mu.Unlock()
-	coming := m.importing()
-	return coming.Has(slot)
+	incoming := m.importing()
+	return incoming.Has(slot)
 }
 
 // hide makes the store hide the obsolete and the importing slots. Mu is held.
 func (m *Migrations) hide() {
-	aside := m.importing()
-	aside.Join(&m.obsolete)
-	if aside == (core.Slots{}) {
+	hidden := m.importing()
+	hidden.Join(&m.obsolete)
+	if hidden == (core.Slots{}) {
 		m.node.store.SetAside(nil)
 		return
 	}
-	m.node.store.SetAside(&aside)
+	m.node.store.SetAside(&hidden)
 }
 
 // PrepareImport empties the slots of a migration, and hides the keys imported into them until finishImport. An earlier

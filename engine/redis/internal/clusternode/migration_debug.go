@@ -23,13 +23,13 @@ func (s *breakpoint) Set(state string) {
 // halt blocks while the breakpoint is set to state.
 func (s *breakpoint) halt(state string, stopping <-chan struct{}) {
 	s.mu.Lock()
-	at, goOn := s.state, s.changed
+	at, resume := s.state, s.changed
 	s.mu.Unlock()
 	if at != state || at == "" {
 		return
 	}
 	select {
-	case <-goOn:
+	case <-resume:
 	case <-stopping:
 	}
 }

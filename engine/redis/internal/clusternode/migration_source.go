@@ -30,35 +30,35 @@ const (
 )
 
 var (
-	errNoTarget   = errors.New("the target is not responding")
-	errGoneTarget = errors.New("the target closed the connection")
-	errLateTarget = errors.New("the target did not apply the final changes in time")
+	errNoTarget      = errors.New("the target is not responding")
+	errTargetClosed  = errors.New("the target closed the connection")
+	errTargetTimeout = errors.New("the target did not apply the final changes in time")
 )
 
 // send runs the source's job.
 func (j *MigrationJob) send() {
-	letGo, err := j.export()
+	release, err := j.export()
 	if errors.Is(err, engine.ErrGone) {
-		err = errGoneTarget
+		err = errTargetClosed
 	}
-	if j.conclude(func() {
+	if j.awaitOutcome(func() {
 		if err != nil {
 			j.Owner.Committer.Fail(j.ID, err.Error())
 			return
 		}
 		_ = j.Owner.Committer.Handover(j.ID) // the outcome arrives through the cluster state
 	}) {
-		letGo()
+		release()
 	}
 }
 
 // export sends the slots. On success the target has all data, and writes to the slots are paused until release is
 // called. They may also be paused after an error.
-func (j *MigrationJob) export() (letGo func(), err error) {
-	node, letGo := j.Owner.node, func() {}
+func (j *MigrationJob) export() (release func(), err error) {
+	node, release := j.Owner.node, func() {}
 	conn, err := j.awaitTarget()
 	if err != nil {
-		return letGo, err
+		return release, err
 	}
 	j.to.Store(conn)
 	j.onEnd(func() { conn.Kill("the slot migration has ended") })
@@ -67,33 +67,33 @@ func (j *MigrationJob) export() (letGo func(), err error) {
 	s := &slotSender{j: j, conn: conn, bulk: node.repl.Bulk(conn), filter: SlotFilter{Table: node.table, Slots: new(core.Slots)}, rest: node.snapshots.Resting(copyPauseFactor)}
 	defer s.close()
 	if err := s.snapshot(); err != nil {
-		return letGo, err
+		return release, err
 	}
 	s.rest = func() {} // no more throttling: clients may be waiting from now on
 	j.enter(MoveStreams, "")
 	for {
 		before := s.sent
 		if err := s.forward(node.repl.Changes.End()); err != nil {
-			return letGo, err
+			return release, err
 		}
-		news := s.sent - before
+		delta := s.sent - before
 		if err := s.confirm(false, node.repl.Timeout()); err != nil {
-			return letGo, err
+			return release, err
 		}
-		if news <= pauseThreshold {
+		if delta <= pauseThreshold {
 			break
 		}
 	}
 	j.enter(MovePaused, "")
-	letGo = node.host.HoldSlots(&j.Slots, false)
+	release = node.host.HoldSlots(&j.Slots, false)
 	if err := s.forward(node.repl.Changes.End()); err != nil {
-		return letGo, err
+		return release, err
 	}
 	if err := s.confirm(true, handoverTimeout); err != nil {
-		return letGo, err
+		return release, err
 	}
 	j.enter(MoveGranted, "")
-	return letGo, nil
+	return release, nil
 }
 
 // awaitTarget waits for the target to connect. The target first removes its leftover keys in the slots, which may take
@@ -247,7 +247,7 @@ func (s *slotSender) flush() error {
 const lastMarker = "LAST"
 
 // confirm sends a GETACK and waits until the target has applied everything before it.
-func (s *slotSender) confirm(last bool, patience time.Duration) error {
+func (s *slotSender) confirm(last bool, wait time.Duration) error {
 	s.ackRequests++
 	words := [][]byte{[]byte("REPLCONF"), []byte("GETACK"), strconv.AppendInt(nil, s.ackRequests, 10), []byte(lastMarker)}
 	if !last {
@@ -256,7 +256,7 @@ func (s *slotSender) confirm(last bool, patience time.Duration) error {
 	if _, err := s.Write(changelog.AppendCommand(nil, words)); err != nil {
 		return err
 	}
-	tick, late := time.NewTicker(ackPoll), time.After(patience)
+	tick, late := time.NewTicker(ackPoll), time.After(wait)
 	defer tick.Stop()
 	for s.j.lastAck.Load() < s.ackRequests {
 		select {
@@ -266,7 +266,7 @@ func (s *slotSender) confirm(last bool, patience time.Duration) error {
 				return engine.ErrGone
 			}
 		case <-late:
-			return errLateTarget
+			return errTargetTimeout
 		case <-s.j.Decided:
 			return replication.ErrSuperseded
 		case <-s.j.Owner.node.data.Stopping():

@@ -17,15 +17,15 @@ import (
 
 // receive runs the target's job.
 func (j *MigrationJob) receive() {
-	letGo := func() {}
-	f := slotFetch{j: j, hold: func() { letGo = j.Owner.node.host.HoldSlots(&j.Slots, true) }}
+	release := func() {}
+	f := slotFetch{j: j, hold: func() { release = j.Owner.node.host.HoldSlots(&j.Slots, true) }}
 	err := f.fetch()
 	defer func() {
 		if f.conn != nil { // kept open until the outcome, or the source would report a closed connection instead of the cause
 			_ = f.conn.Close()
 		}
 	}()
-	if j.conclude(func() {
+	if j.awaitOutcome(func() {
 		if f.complete { // the source disconnected before it could propose the handover
 			_ = j.Owner.Committer.Handover(j.ID)
 			return
@@ -33,7 +33,7 @@ func (j *MigrationJob) receive() {
 		j.Owner.Committer.Fail(j.ID, err.Error())
 	}) {
 		j.Owner.finishImport(j)
-		letGo()
+		release()
 	}
 }
 
@@ -85,8 +85,8 @@ func (f *slotFetch) fetch() error {
 		n, err := f.conn.Read(f.in.Room())
 		if n > 0 {
 			f.in.Buf = f.in.Buf[:len(f.in.Buf)+n]
-			if wrong := f.apply(n); wrong != nil {
-				return wrong
+			if applyErr := f.apply(n); applyErr != nil {
+				return applyErr
 			}
 		}
 		if err != nil {
@@ -114,7 +114,7 @@ func (f *slotFetch) connect() error {
 }
 
 // errTargetOOM aborts a migration to a node that has reached maxmemory.
-var errNoRoom = errors.New("the target has no memory left (maxmemory) for the slots")
+var errTargetOOM = errors.New("the target has no memory left (maxmemory) for the slots")
 
 var ErrTargetLeaving = errors.New("the target is shutting down or handing over its primary role")
 
@@ -134,7 +134,7 @@ func (f *slotFetch) apply(n int) error {
 	err := f.room.MakeRoom(2 * n)
 	f.room.Leave()
 	if err != nil {
-		return errNoRoom
+		return errTargetOOM
 	}
 	taken, err := f.to.Feed(f.in.Buf, f.pos)
 	f.pos += int64(taken)

@@ -68,7 +68,7 @@ type Node struct {
 
 	downSince map[string]time.Time // nodes that are down, and when this node learned of it
 
-	recalled uint64 // version of the stored state that this node read at startup
+	storedVersion uint64 // version of the stored state that this node read at startup
 
 	starting bool       // the stored state has not been read yet
 	restored core.Slots // see claimLoaded
@@ -138,7 +138,7 @@ func (n *Node) followSettings() {
 	}
 	n.dir = n.data.OwnFile("cluster")
 	n.Routes.Store(NewRoutes(&cluster.State{}, "", true))
-	n.followFormer()
+	n.initTakeover()
 	setTimeout := func(string) { n.ownTimeout.Store(int64(n.nodeTimeout())) }
 	if n.settings.Source("cluster-node-timeout").Layer != config.FromDefault {
 		setTimeout("")
@@ -192,7 +192,7 @@ func (n *Node) options(join []string) (*member.Options, error) {
 	o := &member.Options{
 		Group: clusterName, Dir: n.dir, Version: config.Version, Listen: n.listen(), Door: int(s.Int("cluster-port")), Join: join,
 		Log: n.log.Named("cluster"), Server: &n.repl.Group, Begin: Agreement{&cluster.State{}}, Patience: n.nodeTimeout, Timeout: n.timeout,
-		Recalled: n.recall, Changed: func(a member.Agreement) { n.ApplyState(a) }, Joining: n.joining, Ask: n.handleRequest, Hear: n.receive, Locate: n.locate, Found: n.setHost,
+		Recalled: n.loadStoredState, Changed: func(a member.Agreement) { n.ApplyState(a) }, Joining: n.joining, Ask: n.handleRequest, Hear: n.receive, Locate: n.locate, Found: n.setHost,
 		Deserted: func(at, from, to string) { n.joinAsync([]string{at}, to, from) },
 	}
 	n.mu.Lock()
@@ -223,11 +223,11 @@ func (n *Node) joining(self group.Member) any {
 
 // loadStoredState installs the state that this node had stored before it stopped. Until it hears from the other nodes
 // it serves no slots, but it describes the cluster and accepts CLUSTER FAILOVER TAKEOVER.
-func (n *Node) recall(id string, a member.Agreement) {
+func (n *Node) loadStoredState(id string, a member.Agreement) {
 	s := a.(Agreement).State
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.ID, n.recalled = id, s.Version
+	n.ID, n.storedVersion = id, s.Version
 	if n.starting {
 		n.starting = false
 		n.claimLoaded(s)
@@ -248,7 +248,7 @@ func (n *Node) ApplyState(a member.Agreement) {
 	switch {
 	case n.knowsProcessLocked(s):
 		n.JoinRequested = false // from now on, a removal of this node is intentional
-	case s.Version < n.recalled: // the log is being replayed from the start
+	case s.Version < n.storedVersion: // the log is being replayed from the start
 		n.mu.Unlock()
 		return
 	}

@@ -53,10 +53,10 @@ func (n *Node) successor() string {
 // planMigration schedules or cancels a switch of primary, according to the current settings and cluster state. n.mu is
 // held.
 func (n *Node) planMigration() {
-	s, to, patience := n.settings, "", orphanDelay
+	s, to, wait := n.settings, "", orphanDelay
 	if s.Bool("cluster-allow-replica-migration") {
 		if to = n.successor(); to != "" {
-			patience = emptyShardPoll
+			wait = emptyShardPoll
 		} else {
 			to = n.state().Volunteer(n.ID, int(s.Int("cluster-migration-barrier")))
 		}
@@ -69,7 +69,7 @@ func (n *Node) planMigration() {
 		a.timer.Stop()
 	}
 	if a.to = to; to != "" {
-		a.timer = time.AfterFunc(patience, func() { n.data.Start("moving to another primary", func() { n.moveTo(to) }) })
+		a.timer = time.AfterFunc(wait, func() { n.data.Start("moving to another primary", func() { n.switchPrimary(to) }) })
 	}
 }
 
@@ -81,7 +81,7 @@ func (n *Node) replanMigration(string) {
 }
 
 // switchPrimary makes this node a replica of to, if that is still the plan.
-func (n *Node) moveTo(to string) {
+func (n *Node) switchPrimary(to string) {
 	n.mu.Lock()
 	still, orphan, id := n.replicaMigration.to == to, n.successor() != to, n.ID
 	n.mu.Unlock()

@@ -74,7 +74,7 @@ func (r *Routes) ShardOf(slot int) *cluster.Shard {
 }
 
 // isSettled reports whether a node's shard owns a slot, and the slot is neither migrating nor importing.
-func (r *Routes) agrees(slot int, id string) bool {
+func (r *Routes) isSettled(slot int, id string) bool {
 	sh, _ := r.state.Find(id)
 	return sh != nil && r.ShardOf(slot) == sh && !r.state.IsOpen(slot)
 }

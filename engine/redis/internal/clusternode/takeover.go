@@ -17,7 +17,7 @@ const takenOver = "taken-over"
 
 // initTakeover prepares the node to replace the server in cluster-takes-over: it forms a cluster of its own with all
 // slots, and replicates that server unless the takeover has already happened.
-func (n *Node) followFormer() {
+func (n *Node) initTakeover() {
 	if n.settings.Get("cluster-takes-over") != "" {
 		n.takingOver.Store(true)
 		n.slots = cluster.Ranges{{First: 0, Last: core.SlotCount - 1}}
