@@ -53,9 +53,9 @@ type Node struct {
 	heard    time.Duration // when it last acknowledged a heartbeat, or learned of a new primary
 	promised time.Duration // until when the primary may send replies because of its acknowledgements
 	ended    string        // a primary's process that is known to have exited
-	refused  string        // one whose port refuses connections, which may be a firewall's doing
+	refused  string        // a primary's process whose port refuses connections, possibly because of a firewall
 	claimed  moment        // when it stopped acknowledging heartbeats
-	forced   moment        // when an operator told it to take over
+	forced   moment        // when an operator ordered it to take over
 }
 
 // ack is the latest acknowledged heartbeat of one replica, or the latest grant.
@@ -64,8 +64,8 @@ type ack struct{ sent, until time.Duration }
 // moment is a member at a certain point in the log.
 type moment struct{ term, revision uint64 }
 
-// NewNode makes the part of a process that has just started. The one before it may have acknowledged a heartbeat until
-// now.
+// NewNode returns the node of a process that has just started. Its previous process may have acknowledged a heartbeat
+// as late as now.
 func NewNode(id, boot string, now time.Duration) *Node {
 	return &Node{id: id, boot: boot, state: &State{}, heard: now,
 		acks: map[string]ack{}, asked: map[string]uint64{}, bound: map[string]uint64{}}
@@ -93,8 +93,8 @@ func (n *Node) LearnAt(now time.Duration, s *State) {
 // SetTimeout makes a replica wait at least so long for a silent primary. One whose port is closed is not waited for.
 func (n *Node) SetTimeout(d time.Duration) { n.timeout = d }
 
-// Resumed reports that this process has been paused. The silence of others may be its own doing, so they get time to
-// respond.
+// Resumed reports that this process has been paused. The pause may explain the silence of other members, so they get
+// time to respond.
 func (n *Node) Resumed(now time.Duration) { n.grace = now + dropAfter/2 }
 
 // Suspended reports that the wall clock has jumped ahead of the monotonic clock. The host may have been suspended for

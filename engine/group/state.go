@@ -11,14 +11,14 @@ import (
 	"strconv"
 )
 
-// State is never changed: Apply gives another one. Whoever has it may keep it.
+// State is immutable: Apply returns a new one, so callers may retain it.
 type State struct {
-	Version uint64   // changes that had an effect
-	Term    uint64   // how many primaries there have been
-	Primary string   // who may take writes; "": nobody
-	Last    string   // who was it before, if that may come back
-	Members []Member // in the order in which they joined
-	Level   int      `json:",omitempty"` // of the rules in force; see the constant
+	Version uint64   // counts the changes that had an effect
+	Term    uint64   // counts promotions
+	Primary string   // the member that may accept writes; "": none
+	Last    string   // the previous primary, if it may return
+	Members []Member // in join order
+	Level   int      `json:",omitempty"` // version of the rules in force; see the constant
 }
 
 // Level is the version of the failover rules that this program implements. A group stays at level 0 until all members
@@ -29,28 +29,29 @@ const Level = 1
 // Member is a server or an arbiter.
 type Member struct {
 	ID       string
-	Boot     string // names the process: one that starts again has forgotten what it has promised
+	Boot     string // identifies the process: a restarted one has lost its promises
 	Host     string // where clients and other members reach it
-	Machine  string `json:",omitempty"` // where it runs, if Host does not say that
+	Machine  string `json:",omitempty"` // the host it runs on, if Host does not identify that
 	Zone     string `json:",omitempty"` // its availability zone; "": unknown
 	Port     int
-	Control  int    `json:",omitempty"` // the port where other members reach it, if that does not follow from Port
-	TLSPort  int    `json:",omitempty"` // of clients that want TLS, if it has one beside Port
-	Hostname string `json:",omitempty"` // what clients may call it
-	Clients  Front  `json:",omitzero"`  // where clients reach it, if not there
-	Engine   string `json:",omitempty"` // whose data it has; "": nobody asks
-	Arbiter  bool   // it votes, and has no data
-	InStep   bool   // it follows the primary closely enough to take over
+	Control  int    `json:",omitempty"` // control port, if it is not derived from Port
+	TLSPort  int    `json:",omitempty"` // client TLS port, if it has one in addition to Port
+	Hostname string `json:",omitempty"` // hostname announced to clients
+	Clients  Front  `json:",omitzero"`  // client endpoint, if it differs from Host and Port
+	Engine   string `json:",omitempty"` // the engine whose data it holds; "": not checked
+	Arbiter  bool   // it votes, and holds no data
+	InStep   bool   // it is in sync with the primary, and can be promoted
 	Complete bool   `json:",omitempty"` // it is not in sync, but no synchronous reply has been sent without it
-	Stays    bool   `json:",omitempty"` // it never takes over by itself
+	Stays    bool   `json:",omitempty"` // it is never promoted automatically
 	Level    int    `json:",omitempty"` // the highest that its program implements
 	Synced   uint64 `json:",omitempty"` // the latest primary whose data it had, as a growing number; 0: it never had a copy
 	Revision uint64 // the version in which this last changed
 }
 
-// Front is where clients reach a member if they come another way than other members. What is empty is as for these.
+// Front is a member's client endpoint, if clients take another route than members. Empty fields default to the values
+// that members use.
 type Front struct {
-	IPv4    string `json:",omitempty"` // for clients that come by IPv4
+	IPv4    string `json:",omitempty"` // for clients that connect over IPv4
 	IPv6    string `json:",omitempty"`
 	Port    int    `json:",omitempty"`
 	TLSPort int    `json:",omitempty"`
@@ -59,46 +60,47 @@ type Front struct {
 // Address is host:port.
 func (m *Member) Address() string { return net.JoinHostPort(m.Host, strconv.Itoa(m.Port)) }
 
-// machine is what the member shares with those that are lost with it.
+// machine identifies the member's host as a failure domain.
 func (m *Member) machine() string { return cmp.Or(m.Machine, m.Host) }
 
 // zone is the widest failure domain of the member. A host without a zone is a zone of its own.
 func (m *Member) zone() string { return cmp.Or(m.Zone, m.machine()) }
 
-// Lost tells that nobody knows where the member is: somebody else is where it was.
+// Lost reports whether the member's address is unknown, because another member has taken it.
 func (m *Member) Lost() bool { return m.Port == 0 }
 
-// With tells whether two members have the same address, which only one of them can really have.
+// With reports whether two different members have the same address, which is then stale for one of them.
 func (m *Member) With(o *Member) bool { return m.ID != o.ID && !m.Lost() && m.Address() == o.Address() }
 
 // Action is what a Change does.
 type Action string
 
 const (
-	Join    Action = "join"    // a member is new, has started again, or has another address
-	Forget  Action = "forget"  // a member will not come back
-	Admit   Action = "admit"   // a replica is in step; only the primary asks for it
-	Drop    Action = "drop"    // a replica is not in step any more; only the primary asks for it
-	Promote Action = "promote" // a member is the primary from now on
-	Upgrade Action = "upgrade" // the group of the member goes to Level
+	Join    Action = "join"    // a member is new, has restarted, or has a new address
+	Forget  Action = "forget"  // a member is removed permanently
+	Admit   Action = "admit"   // a replica enters the in-sync set; proposed only by the primary
+	Drop    Action = "drop"    // a replica leaves the in-sync set; proposed only by the primary
+	Promote Action = "promote" // a member becomes the primary
+	Upgrade Action = "upgrade" // the member's group is raised to Level
 )
 
-// Change is an entry of the log. Those that were right when somebody asked for them may be wrong when their turn comes: Term and Revision tell.
+// Change is a Raft log entry. It may become stale between being proposed and being applied; Term and Revision detect
+// that.
 type Change struct {
 	Action   Action
-	ID       string // of the member that it is about
-	Term     uint64 // in which it was asked for
-	Revision uint64 // of the member then
+	ID       string // the member that it concerns
+	Term     uint64 // in which it was proposed
+	Revision uint64 // of the member at that time
 
 	Member Member `json:",omitzero"` // Join
 
 	// Promote
-	Proven bool     `json:",omitempty"` // the former primary has ended, or wants it
+	Proven bool     `json:",omitempty"` // the former primary has exited, or is handing over
 	Silent []string `json:",omitempty"` // members that did not respond; only in entries written by earlier releases
 	Fenced bool     `json:",omitempty"` // the former primary has no lease, so the member need not be in sync
 	Keep   []string `json:",omitempty"` // in-sync replicas, and the former primary, that stay in sync
 
-	Complete bool `json:",omitempty"` // Drop: replies go on waiting for an in-sync replica, until it is dropped again
+	Complete bool `json:",omitempty"` // Drop: replies keep waiting for an in-sync replica until it is dropped again
 	Level    int  `json:",omitempty"` // Upgrade
 }
 
@@ -113,7 +115,7 @@ var (
 	ErrManySilent = errors.New("more than half of the servers do not respond, so no replica is promoted")
 )
 
-// Find gives a member, nil if there is none.
+// Find returns a member, nil if there is none.
 func (s *State) Find(id string) *Member {
 	for i := range s.Members {
 		if s.Members[i].ID == id {
@@ -123,7 +125,7 @@ func (s *State) Find(id string) *Member {
 	return nil
 }
 
-// Apply gives the state behind a change. After an error nothing has changed.
+// Apply returns the state after a change. On error the state is unchanged.
 func (s *State) Apply(c *Change) (*State, error) {
 	n := *s
 	n.Version++
@@ -175,7 +177,7 @@ func (s *State) Apply(c *Change) (*State, error) {
 	return &n, nil
 }
 
-// join takes a member in. Whoever had its address before is gone.
+// join adds or updates a member, and removes any other member that had its address.
 func (s *State) join(m Member) error {
 	m.InStep, m.Complete, m.Synced, m.Revision = false, false, 0, s.Version
 	for _, other := range s.Members {
@@ -253,7 +255,8 @@ func (s *State) promote(m *Member, c *Change) error {
 	return nil
 }
 
-// Mostly tells whether a list has more than half of the servers. Nobody expects an answer of one that is lost.
+// Mostly reports whether a list contains more than half of the servers. Lost members do not count, since no response is
+// expected from them.
 func (s *State) Mostly(list []string) bool {
 	servers, among := 0, 0
 	for _, m := range s.Members {

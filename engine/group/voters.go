@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// Seats is the number of voters for so many members, of which so many respond. It is odd, since one more voter would
-// only be one more that can fail.
+// Seats returns the number of voters, given the number of members and how many of them respond. It is odd, since one
+// more voter would add no fault tolerance.
 func Seats(members, answer int) int {
 	switch {
 	case answer >= 5:

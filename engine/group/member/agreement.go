@@ -1,4 +1,4 @@
-// Agreement: what the log is about. That is one group, or more than that: a cluster has a group for each of its shards.
+// Agreement: the state that the Raft log replicates. That is one group or, in a cluster, one group per shard.
 
 package member
 
@@ -8,31 +8,32 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group"
 )
 
-// Agreement is a state that never changes: an entry of the log gives another one. It is written as JSON, and Read reads that.
+// Agreement is an immutable state: applying a log entry returns a new one. It is encoded as JSON, which Read decodes.
 type Agreement interface {
-	// Change gives the state behind an entry, which may be a group.Change. After an error nothing has changed.
+	// Change returns the state after an entry, which may be a group.Change. On error the state is unchanged.
 	Change(entry []byte) (Agreement, error)
 	Read(text []byte) (Agreement, error)
-	// Group is where a member's primary is chosen, and its name. Whoever belongs nowhere has an empty one.
+	// Group returns the name and state of a member's group. The group is empty for a member that belongs to none.
 	Group(member string) (name string, s *group.State)
-	// Members are those of all groups.
+	// Members returns the members of all groups.
 	Members() []group.Member
 }
 
-// Census is an Agreement that also says which members do not answer. Only with Options.Patience is anybody asked for that.
+// Census is an Agreement that also records which members are unresponsive. Failure detection runs only with
+// Options.Patience.
 type Census interface {
 	Agreement
-	// Answers gives the entry by which a member counts as one that answers, or does not; nil: it is so.
+	// Answers returns the entry that marks a member as responsive or unresponsive; nil if it is marked so already.
 	Answers(member string, yes bool) any
-	// Silent are those that count as not answering.
+	// Silent returns the members marked as unresponsive.
 	Silent() []string
-	// Changes counts those that there were.
+	// Changes returns the number of changes so far.
 	Changes() uint64
-	// Serving are the members that clients need most: they come first among those that vote.
+	// Serving returns the members that clients depend on most. They are preferred as voters.
 	Serving() []string
 }
 
-// absent are the members that count as not answering.
+// absent returns the members marked as unresponsive.
 func absent(a Agreement) []string {
 	if c, is := a.(Census); is {
 		return c.Silent()
@@ -40,7 +41,7 @@ func absent(a Agreement) []string {
 	return nil
 }
 
-// serving are the members that clients need most. Of one group that is the primary.
+// serving returns the members that clients depend on most. In a single group that is the primary.
 func serving(a Agreement) []string {
 	if c, is := a.(Census); is {
 		return c.Serving()
@@ -51,7 +52,7 @@ func serving(a Agreement) []string {
 	return nil
 }
 
-// one is a group that has the log to itself.
+// one is the Agreement of a single group with its own Raft log.
 type one struct{ *group.State }
 
 func (o one) Change(entry []byte) (Agreement, error) {

@@ -1,4 +1,4 @@
-// Beacons: the primary's signs of life, and what both sides learn from their end.
+// Heartbeats from the primary, and what both sides conclude when their connection closes.
 
 package member
 
@@ -11,8 +11,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group"
 )
 
-// astray is for how long an in-sync replica may be without the stream: promoting it would lose all that came since.
-// One that stays in sync across a promotion gets only reconnect, since synchronous replies wait for it.
+// astray is how long an in-sync replica may be without the replication stream: promoting it would lose all writes
+// since. One that stays in sync across a promotion gets only reconnect, since synchronous replies wait for it.
 const (
 	astray    = 5 * time.Second
 	reconnect = time.Second
@@ -32,7 +32,7 @@ func (m *Member) acknowledge(b group.Beacon, unleased bool) *reply {
 	return r
 }
 
-// place is the server's Place, with the member's own reasons against a promotion.
+// place returns the server's Place, with the member's own reasons against a promotion.
 func (m *Member) place() Place {
 	p := m.o.Server.Place()
 	switch {
@@ -47,7 +47,7 @@ func (m *Member) place() Place {
 	return p
 }
 
-// beat has every other server get beacons, if this one is the primary.
+// beat starts sending heartbeats to every other server, if this one is the primary.
 func (m *Member) beat() {
 	m.requestGrants()
 	m.mu.Lock()
@@ -63,8 +63,8 @@ func (m *Member) beat() {
 	}
 }
 
-// beaconTo sends beacons to a server while that is a member, and this one the primary. The first ones come in quick succession: until a replica is in step with a new primary,
-// nobody could take its place.
+// beaconTo sends heartbeats to a server while that is a member and this one is the primary. The first ones are sent in
+// quick succession: a new primary has no failover candidate until a replica is in sync with it.
 func (m *Member) beaconTo(id string) {
 	var conn net.Conn
 	defer func() {
@@ -75,10 +75,10 @@ func (m *Member) beaconTo(id string) {
 	pause := fastTick
 	t := time.NewTicker(pause)
 	defer t.Stop()
-	var followed time.Time // when it last had the stream
+	var followed time.Time // when the replica last had the replication stream
 	slow := 0              // consecutive round trips that took too long for a short lease; a single one may be a stall
 	term := uint64(0)
-	before := uint64(0) // how long that was at the last beacon
+	before := uint64(0) // the primary's offset at the last heartbeat
 	need := uint64(0)   // the offset that it must have to be in sync
 	for {
 		m.mu.Lock()
@@ -140,8 +140,9 @@ func (m *Member) beaconTo(id string) {
 	}
 }
 
-// acknowledged handles the reply to a heartbeat, and admits or drops the replica. behind is for how long it has not had
-// the stream; whole: it has what was acknowledged before replies waited for it. bound: they wait from now on.
+// acknowledged handles the reply to a heartbeat, and admits or drops the replica. behind is how long it has been
+// without the replication stream; whole: it has every write acknowledged before replies began to wait for it. bound:
+// replies wait for it from now on.
 func (m *Member) acknowledged(id string, b group.Beacon, r *reply, behind time.Duration, whole bool) (bound bool) {
 	var c *group.Change
 	m.mu.Lock()
@@ -163,7 +164,7 @@ func (m *Member) acknowledged(id string, b group.Beacon, r *reply, behind time.D
 			c = m.node.Admits(m.clock(), id)
 		}
 	}
-	m.publish() // before anybody else can know of the change
+	m.publish() // before any other member can learn of the change
 	m.mu.Unlock()
 	m.propose(c)
 	return bound
@@ -183,7 +184,7 @@ func (m *Member) drop(id string) {
 	m.propose(c)
 }
 
-// fate is what a failed connection says about a member's process.
+// fate is what a failed connection reveals about a member's process.
 type fate int
 
 const (
@@ -192,8 +193,8 @@ const (
 	exited       // certainly: another process responds at its address, or that is local and has no listener
 )
 
-// reach connects to a member. A refusal from another named machine says nothing: a proxy carries those connections,
-// and may be what has exited.
+// reach connects to a member. A refusal from another named machine proves nothing: those connections go through a
+// proxy, which may be what has exited.
 func (m *Member) reach(o *group.Member) (net.Conn, fate) {
 	conn, w, err := m.dial(o.ID, control(o), false, patience)
 	switch {
@@ -220,7 +221,8 @@ func (m *Member) probe(o *group.Member) (responds bool, f fate) {
 	return conn != nil, f
 }
 
-// Renounce has this member not keep its primary going any more, and returns when that, without others in step, takes no writes.
+// Renounce stops this member from renewing its primary's lease. It returns once the lease has expired, so that a
+// primary without other in-sync replicas accepts no writes.
 func (m *Member) Renounce() {
 	m.mu.Lock()
 	left := m.node.Renounce(m.clock())

@@ -1,4 +1,4 @@
-// Calls: what members ask each other.
+// Calls: the requests that members send each other.
 
 package member
 
@@ -20,34 +20,34 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group"
 )
 
-// request is one question; one of its fields is set.
+// request is one call. Only the fields of one kind of request are set.
 type request struct {
 	Beacon   *group.Beacon `json:",omitempty"` // from the primary to another server
 	Unleased bool          `json:",omitempty"` // Beacon: the primary has no lease
 	HandOver bool          `json:",omitempty"` // to the primary
 	To       string        `json:",omitempty"` // HandOver: the address of the replica; "": any
-	Claim    *group.Claim  `json:",omitempty"` // the others go to the leader of the consensus
+	Claim    *group.Claim  `json:",omitempty"` // this field and the next four go to the Raft leader
 	Grant    *grantRequest `json:",omitempty"`
 	Reset    bool          `json:",omitempty"`
-	Where    bool          `json:",omitempty"` // how much is agreed by now
+	Where    bool          `json:",omitempty"` // asks how many changes are committed
 
-	Entry json.RawMessage `json:",omitempty"` // for the log
+	Entry json.RawMessage `json:",omitempty"` // to append to the log
 
-	// To anybody:
+	// To any member:
 	Report   bool            `json:",omitempty"` // a replica's passive claim; whether a server is the primary
 	Renounce uint64          `json:",omitempty"` // stop acknowledging the primary of that term, and claim its role
-	Log      bool            `json:",omitempty"` // how far its log is
-	Gone     string          `json:",omitempty"` // whether it leads, and that member's vote does not count any more
-	Led      uint64          `json:",omitempty"` // whether it follows the leader of that term, and how long ago it has acknowledged one before
+	Log      bool            `json:",omitempty"` // asks for its last log index
+	Gone     string          `json:",omitempty"` // asks whether it is the Raft leader and that member is no longer a voter
+	Led      uint64          `json:",omitempty"` // asks whether it follows the leader of that term, and when it last acknowledged an earlier one
 	Ask      json.RawMessage `json:",omitempty"` // for the server: see Options.Ask
-	Await    uint64          `json:",omitempty"` // until its server obeys the log up to there, or for a while
+	Await    uint64          `json:",omitempty"` // waits, with a timeout, until its server has applied that index
 
-	from string // the host that asks; "": this one
+	from string // the requesting host; "": this one
 }
 
 type reply struct {
 	Error  string `json:",omitempty"`
-	Leader string `json:",omitempty"` // who is to be asked instead: address of its control port
+	Leader string `json:",omitempty"` // redirect: address of the Raft leader's control port
 
 	Acknowledged bool   `json:",omitempty"`
 	Place        Place  `json:",omitzero"`
@@ -59,13 +59,13 @@ type reply struct {
 	Lease   time.Duration `json:",omitempty"` // Grant
 
 	Answer json.RawMessage `json:",omitempty"`
-	Index  uint64          `json:",omitempty"` // where the log is; Entry: behind that one
+	Index  uint64          `json:",omitempty"` // Log: the last log index; Entry: an index at or after the entry
 	Agreed uint64          `json:",omitempty"` // Where: see Census.Changes
 	Ago    time.Duration   `json:",omitempty"` // Led
-	Found  string          `json:",omitempty"` // the host where a member that wants to join can be reached, if it is not the one that it names
+	Found  string          `json:",omitempty"` // the host at which a joining member is reachable, if not the one it announced
 }
 
-// serve answers the calls of a connection until it ends.
+// serve handles the calls on a connection until it closes.
 func (m *Member) serve(conn net.Conn) {
 	beacons := false
 	for {
@@ -162,7 +162,8 @@ func (m *Member) answer(q *request) *reply {
 // Members compare the texts of errNoLeader and errTwin, also across releases.
 var errNoLeader = errors.New("more than half of the members that vote cannot be reached, or they are choosing their leader")
 
-// Undecided tells whether a change has failed only since nobody leads the consensus at the moment, or the lead changes. It comes as text from other members.
+// Undecided reports whether a change failed only because there is no Raft leader at the moment, or leadership is
+// changing. Errors from other members arrive as text.
 func Undecided(err error) bool {
 	for _, passing := range []error{errNoLeader, raft.ErrLeadershipTransferInProgress, raft.ErrNotLeader, raft.ErrLeadershipLost, raft.ErrEnqueueTimeout, raft.ErrRaftShutdown} {
 		if strings.Contains(err.Error(), passing.Error()) {
@@ -173,8 +174,9 @@ func Undecided(err error) bool {
 	return errors.As(err, &network) || errors.Is(err, io.EOF)
 }
 
-// ask makes one call. Before an idle connection carries it, an answer has to come over that: its process may have ended. And the request of a member that hears nobody must not be obeyed, since a primary
-// that misses its replicas has them dropped, and nobody could take over.
+// ask makes one call. An idle connection is probed first, because the peer's process may have exited. The probe also
+// keeps a member that can send but not receive from having its requests executed: such a primary would get all its
+// replicas dropped, leaving no failover candidate.
 func (m *Member) ask(to, address string, q *request) (*reply, error) {
 	for {
 		conn, idle := m.calls.take(to + "@" + address)
@@ -200,7 +202,7 @@ func (m *Member) ask(to, address string, q *request) (*reply, error) {
 	}
 }
 
-// call asks over a connection, which is of no use any more if there is no reply.
+// call sends a request and reads the reply. If there is no reply, the connection is unusable.
 func call(conn net.Conn, q *request, patience time.Duration) (*reply, error) {
 	_ = conn.SetDeadline(time.Now().Add(patience))
 	r := &reply{}
@@ -216,7 +218,7 @@ func call(conn net.Conn, q *request, patience time.Duration) (*reply, error) {
 	return r, nil
 }
 
-// toLeader has the leader of the consensus answer, which may be this member. There is always a reply.
+// toLeader sends a request to the Raft leader, which may be this member. The reply is never nil.
 func (m *Member) toLeader(q *request) (*reply, error) {
 	if m.consensus.leads() {
 		r := m.answer(q)
@@ -231,7 +233,7 @@ func (m *Member) toLeader(q *request) (*reply, error) {
 	return &reply{}, errNoLeader
 }
 
-// askLeader asks a member, and the one that it takes for the leader.
+// askLeader sends a request to a member, and follows its redirects to the Raft leader.
 func (m *Member) askLeader(at string, q *request) (*reply, error) {
 	for range 3 {
 		r, err := m.ask("", at, q)
@@ -246,7 +248,8 @@ func (m *Member) askLeader(at string, q *request) (*reply, error) {
 	return &reply{}, errNoLeader
 }
 
-// join has the group know of this process. The members that it knew before are asked, and those that it was told of. After a failure it waits, so that it can be called again.
+// join registers this process with the group, through the members that it knew before and the configured ones. After a
+// failure it pauses, so that the caller can retry at once.
 func (m *Member) join(pause time.Duration) {
 	if m.o.Locate != nil {
 		host := m.o.Locate(m.consensus.others())
@@ -287,7 +290,7 @@ func (m *Member) join(pause time.Duration) {
 	switch {
 	case err == nil:
 		m.refused.Store(false)
-	case strings.Contains(err.Error(), errTwin.Error()): // while nobody leads, that still holds
+	case strings.Contains(err.Error(), errTwin.Error()): // other errors, such as a missing leader, do not clear it
 		m.refused.Store(true)
 	}
 	m.mu.Lock()
@@ -305,8 +308,9 @@ func (m *Member) join(pause time.Duration) {
 	}
 }
 
-// enter brings an entry into the log. A member is taken in if it is where it says: one that others cannot reach would be of no use, and its owner would not know why. found is where it is instead, if that
-// is the host that asks.
+// enter appends an entry to the log. A joining member is accepted only if it is reachable at the address it announces:
+// otherwise it would be useless, and its operator would not know why. found is the requesting host, if the member is
+// reachable there instead.
 func (m *Member) enter(entry []byte, from string) (found string, err error) {
 	var c group.Change
 	if err := json.Unmarshal(entry, &c); err != nil {
@@ -352,7 +356,8 @@ func (m *Member) outdated(o *group.Member) error {
 
 var errTwin = errors.New("another process is this member")
 
-// twin tells of a process that is a member already which another one wants to be, with a copy of its directory.
+// twin returns an error if another live process is already the joining member, as happens when a directory has been
+// copied.
 func (m *Member) twin(o *group.Member) error {
 	_, s := m.Agreed().Group(o.ID)
 	old := s.Find(o.ID)
@@ -365,8 +370,8 @@ func (m *Member) twin(o *group.Member) error {
 	return fmt.Errorf("%w, at %s: stop one of them, or start this one with an empty dir", errTwin, old.Address())
 }
 
-// Propose brings an entry into the log, wherever the leader of the consensus is. When it returns, this member's server obeys what is agreed by then. everywhere: all
-// that answer do.
+// Propose commits an entry through the Raft leader. When it returns, this member's server has applied the log up to
+// that entry. everywhere: so have the servers of all responsive members.
 func (m *Member) Propose(entry any, everywhere bool) error {
 	text, err := json.Marshal(entry)
 	if err != nil {
@@ -393,10 +398,11 @@ func (m *Member) Propose(entry any, everywhere bool) error {
 	return err
 }
 
-// catchUp finds out what was agreed while this member was out of touch. Signs of life reach it before the log does.
+// catchUp waits for the entries that were committed while this member was out of contact. Raft heartbeats reach it
+// before the log does.
 func (m *Member) catchUp() {
 	r, err := m.toLeader(&request{Where: true})
-	if err == nil { // those that decide with this one may have stood still as well, while others have gone on without them all: these say so
+	if err == nil { // this member's voters may have been paused too, while the rest moved to a new log without them; probing the rest reveals that
 		others := append(m.voters(), m.State().Members...)
 		answers := m.consensus.answers(others, nil)
 		for _, o := range others {
@@ -417,11 +423,12 @@ func (m *Member) catchUp() {
 	}
 }
 
-// dismissed tells whether the leader knows that this member does not vote any more. Raft makes only one attempt to tell a member that it takes out.
+// dismissed reports whether the Raft leader knows that this member is no longer a voter. Raft makes only one attempt to
+// notify a member that it removes.
 func (m *Member) dismissed() bool {
 	others := m.consensus.guides()
 	answers := make(chan bool, len(others))
-	for _, at := range others { // at once: some may not answer
+	for _, at := range others { // in parallel: some may not respond
 		m.start("search for who leads", func() {
 			r, err := m.ask("", at, &request{Gone: m.id})
 			answers <- err == nil && r.Acknowledged
@@ -435,7 +442,7 @@ func (m *Member) dismissed() bool {
 	return false
 }
 
-// await waits until the server obeys the log up to an index, but not for ever.
+// await waits, with a timeout, until the server has applied the log up to an index.
 func (m *Member) await(index uint64, most time.Duration) {
 	for begin := time.Now(); m.obeyed.Load() < index && time.Since(begin) < most; {
 		m.mu.Lock()
@@ -453,7 +460,7 @@ func (m *Member) await(index uint64, most time.Duration) {
 	}
 }
 
-// answerAsk has the server answer another one.
+// answerAsk passes another server's request to this member's server.
 func (m *Member) answerAsk(question []byte) *reply {
 	if m.o.Ask == nil {
 		return &reply{Error: "unknown request: another member runs a newer version"}
@@ -469,7 +476,7 @@ func (m *Member) answerAsk(question []byte) *reply {
 	return &reply{Answer: text}
 }
 
-// AskMember puts a question to the server of another member, over a connection that is kept for the next one.
+// AskMember sends a request to the server of another member, over a pooled connection.
 func (m *Member) AskMember(to *group.Member, question, answer any) error {
 	text, err := json.Marshal(question)
 	if err != nil {
@@ -482,7 +489,7 @@ func (m *Member) AskMember(to *group.Member, question, answer any) error {
 	return json.Unmarshal(r.Answer, answer)
 }
 
-// Ask puts a question to the server behind a control port, whoever that is.
+// Ask sends a request to whichever server is behind a control port.
 func (m *Member) Ask(address string, question, answer any, patience time.Duration) error {
 	text, err := json.Marshal(question)
 	if err != nil {
@@ -502,7 +509,7 @@ func (m *Member) Ask(address string, question, answer any, patience time.Duratio
 
 var errFounding = errors.New("the group is still being created")
 
-// say writes a reason to the log, but not again and again.
+// say logs a warning, unless the reason is the same as last time.
 func (m *Member) say(what string, why error) {
 	m.mu.Lock()
 	again := m.said == why.Error()

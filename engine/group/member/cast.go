@@ -1,4 +1,4 @@
-// Casts: messages to all other members, outside of the consensus. They may be lost, and keep their order.
+// Casts: broadcasts to the other members, outside Raft. Messages may be lost, but are not reordered.
 
 package member
 
@@ -13,13 +13,13 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group"
 )
 
-// casts are the members that get messages, each with a connection and a goroutine of its own.
+// casts holds the recipients of messages, each with its own connection and goroutine.
 type casts struct {
-	mu sync.Mutex // guards to; under it a cast's own
+	mu sync.Mutex // guards to; locked before a cast's mu
 	to map[string]*cast
 }
 
-// cast is what waits for one member.
+// cast is the send queue of one member.
 type cast struct {
 	mu    sync.Mutex // guards what follows
 	wait  []byte
@@ -27,12 +27,12 @@ type cast struct {
 }
 
 const (
-	mostCast   = 64 << 20        // bytes that may wait for a member: a slow one loses what is beyond
-	idleCast   = 5 * time.Minute // after which a connection without messages ends
+	mostCast   = 64 << 20        // queue limit per member, in bytes; further messages are dropped
+	idleCast   = 5 * time.Minute // idle timeout of a connection
 	castBuffer = 64 << 10
 )
 
-// Cast sends a message to members, but not to this one. It does not wait.
+// Cast sends a message to the given members, except this one. It does not block.
 func (m *Member) Cast(message []byte, to []group.Member) {
 	for _, o := range to {
 		if o.ID != m.id && !o.Arbiter {
@@ -70,7 +70,7 @@ func (c *cast) take(into []byte) (wait []byte) {
 	return wait
 }
 
-// send carries messages to a member until there have been none for long, or it cannot be reached.
+// send delivers messages to a member until the connection times out idle, or the member is unreachable.
 func (m *Member) send(id string, c *cast) {
 	var conn net.Conn
 	defer func() {
@@ -119,7 +119,7 @@ func (m *Member) send(id string, c *cast) {
 	}
 }
 
-// endCast forgets a cast for which nothing waits.
+// endCast removes a cast if its queue is empty.
 func (m *Member) endCast(id string, c *cast) bool {
 	m.casts.mu.Lock()
 	defer m.casts.mu.Unlock()
@@ -132,7 +132,7 @@ func (m *Member) endCast(id string, c *cast) bool {
 	return true
 }
 
-// dialCast connects to a member, nil if that fails. One that is there may be slow to answer.
+// dialCast connects to a member, or returns nil. It retries after a timeout, since a live member may be slow.
 func (m *Member) dialCast(o *group.Member) net.Conn {
 	for begin := time.Now(); ; {
 		conn, w, err := m.connect(&greeting{Protocol: protocol, Version: m.o.Version, Group: m.o.Group, Within: m.within, To: o.ID, Cast: true}, control(o), patience)
@@ -145,7 +145,7 @@ func (m *Member) dialCast(o *group.Member) net.Conn {
 	}
 }
 
-// hear takes the messages of a connection.
+// hear receives the messages of a connection.
 func (m *Member) hear(conn net.Conn) {
 	r := bufio.NewReaderSize(conn, castBuffer)
 	var buffer []byte
@@ -159,7 +159,7 @@ func (m *Member) hear(conn net.Conn) {
 			return
 		}
 		buffer = buffer[:0]
-		for len(buffer) < n { // takes memory as it comes
+		for len(buffer) < n { // allocates only as data arrives
 			at := len(buffer)
 			buffer = append(buffer, make([]byte, min(n-at, castBuffer))...)
 			if _, err := io.ReadFull(r, buffer[at:]); err != nil {

@@ -1,4 +1,4 @@
-// consensus: the log that all members see the same of, by hashicorp/raft.
+// consensus: the replicated log, built on hashicorp/raft.
 
 package member
 
@@ -17,7 +17,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group"
 )
 
-// addressOf is a member's address as raft knows it: its id, @, and that of its control port. So nobody is taken for the one who was there before.
+// addressOf returns a member's Raft address: its id, @, and its control address. The id keeps a member from being
+// mistaken for an earlier one at the same address.
 func addressOf(o *group.Member) raft.ServerAddress {
 	return raft.ServerAddress(o.ID + "@" + control(o))
 }
@@ -27,12 +28,12 @@ type consensus struct {
 	raft  *raft.Raft
 	wire  *wire
 	files *files
-	slow  bool          // see pace; it belongs to who calls that, like the next one
-	since time.Time     // since when this member leads, or does not
+	slow  bool          // see pace; the goroutine that calls it owns this field and the next
+	since time.Time     // when this member last gained or lost leadership
 	asked atomic.Uint32 // see guides
 }
 
-// raftTimeout is for how long members wait for a leader at least, and a leader for them.
+// raftTimeout is the minimum time that followers wait for a leader, and a leader for its followers.
 const raftTimeout = time.Second
 
 // commitTimeout is how long Raft waits for another entry before it sends followers the commit index without one. It is
@@ -77,7 +78,8 @@ func openConsensus(m *Member, f *files) (*consensus, error) {
 	return &consensus{m: m, raft: r, wire: wire, files: f}, nil
 }
 
-// onlyVoter is the configuration in which a member decides alone. It has the others already, as they get the log sooner than if each was taken in after the one before, which may not answer.
+// onlyVoter returns the configuration in which a member is the only voter. It includes the others as non-voters, so
+// they get the log sooner than if they were added one by one, where an unresponsive member delays the rest.
 func onlyVoter(self string, at raft.ServerAddress, a Agreement) raft.Configuration {
 	all := []raft.Server{{ID: raft.ServerID(self), Address: at}}
 	for _, o := range a.Members() {
@@ -88,8 +90,8 @@ func onlyVoter(self string, at raft.ServerAddress, a Agreement) raft.Configurati
 	return raft.Configuration{Servers: all}
 }
 
-// pace has a leader show half as many signs of life as raft would, three or four a second: they are most of what a group without load costs. The others wait for them no longer than
-// before.
+// pace halves the leader's Raft heartbeat rate to three or four per second, since heartbeats are most of the cost of an
+// idle group. The followers' timeout is unchanged.
 func (c *consensus) pace(leads bool) {
 	if leads == c.slow {
 		return
@@ -97,31 +99,31 @@ func (c *consensus) pace(leads bool) {
 	c.since = time.Now()
 	r := c.raft.ReloadableConfig()
 	if r.HeartbeatTimeout = raftTimeout; leads {
-		r.HeartbeatTimeout = 2 * raftTimeout // a tenth of it, and up to twice that, lies between two
+		r.HeartbeatTimeout = 2 * raftTimeout // the heartbeat interval is one to two tenths of this
 	}
 	r.ElectionTimeout = r.HeartbeatTimeout
 	if err := c.raft.ReloadConfig(r); err != nil {
 		c.m.log.Debug("Cannot change the Raft heartbeat interval", "error", err)
 		return
 	}
-	if c.slow = leads; leads && c.await(c.raft.Barrier(2*patience)) == nil { // what the leader before has begun is certain,
-		c.raft.Barrier(0) // and the others learn so
+	if c.slow = leads; leads && c.await(c.raft.Barrier(2*patience)) == nil { // commits the previous leader's entries,
+		c.raft.Barrier(0) // and sends followers the commit index
 	}
 }
 
-// hurry has a member that votes alone lead at once: there is nobody whose word it could wait for.
+// hurry starts an election at once if this member is the only voter, since there is no leader to wait for.
 func (c *consensus) hurry() {
 	if !c.leads() && c.votes() && c.m.Voters() == 1 {
 		c.stand()
 	}
 }
 
-// stand has this member stand for election at once.
+// stand makes this member start a Raft election at once.
 func (c *consensus) stand() {
 	_ = c.wire.TimeoutNow(raft.ServerID(c.m.id), c.wire.LocalAddr(), &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}, &raft.TimeoutNowResponse{})
 }
 
-// standTime is what an election may take until the next member stands for one.
+// standTime is how long an election may take before the next voter starts one.
 const standTime = 200 * time.Millisecond
 
 // ended is called when a member's Raft connection has been closed. If that was the leader and its port refuses
@@ -144,13 +146,13 @@ func (c *consensus) ended(id string) {
 			c.m.rest(standTime)
 		}
 	}
-	if c.m.Leader() == id { // nobody else has stood
+	if c.m.Leader() == id { // no other voter has started an election
 		c.stand()
 	}
 }
 
-// await waits for what raft was asked for, until this member closes: a raft that ends never answers what is still in its queue for the state machine. Then the goroutine that
-// waits here ends with the process.
+// await waits for a Raft future, or until this member closes: after a shutdown Raft never resolves futures that are
+// still queued for the state machine. The waiting goroutine then remains until the process exits.
 func (c *consensus) await(f raft.Future) error {
 	done := make(chan error, 1)
 	engine.Go("decision", c.m.log, func() { done <- f.Error() })
@@ -162,7 +164,7 @@ func (c *consensus) await(f raft.Future) error {
 	}
 }
 
-// close waits for the end, but not for a disk that does not answer.
+// close shuts Raft down and waits for that, with a timeout in case the disk hangs.
 func (c *consensus) close() {
 	done := make(chan struct{})
 	engine.Go("end of the consensus", c.m.log, func() {
@@ -179,14 +181,14 @@ func (c *consensus) close() {
 	}
 }
 
-// leads tells whether this member leads the consensus.
+// leads reports whether this member is the Raft leader.
 func (c *consensus) leads() bool { return c.raft.State() == raft.Leader }
 
-// leader is the address of the leader's control port, "" if nobody is known to lead.
+// leader returns the address of the Raft leader's control port, "" if no leader is known.
 func (c *consensus) leader() string {
 	address, id := c.raft.LeaderWithID()
 	if _, s := c.m.Agreed().Group(string(id)); id != "" {
-		if o := s.Find(string(id)); o != nil { // it may have moved since it began to lead
+		if o := s.Find(string(id)); o != nil { // its address may have changed since its election
 			return control(o)
 		}
 	}
@@ -194,12 +196,13 @@ func (c *consensus) leader() string {
 	return at
 }
 
-// inTouch is false also for a member that hears of the leader, but cannot write down what it decides: then it does not know of that.
+// inTouch reports whether this member is the Raft leader or in contact with it. It is false while the log cannot be
+// written, since the member then does not learn of new entries.
 func (c *consensus) inTouch() bool {
 	return !c.files.refused.Load() && (c.leads() || c.leader() != "" && time.Since(c.raft.LastContact()) < raftTimeout)
 }
 
-// touched is when this member last knew that more than half of those that vote can decide.
+// touched returns when this member last knew that there was a quorum.
 func (c *consensus) touched() time.Time {
 	if c.leads() {
 		return time.Now()
@@ -207,7 +210,7 @@ func (c *consensus) touched() time.Time {
 	return c.raft.LastContact()
 }
 
-// servers are the members as the log knows them.
+// servers returns the members in the Raft configuration.
 func (c *consensus) servers() []raft.Server {
 	f := c.raft.GetConfiguration()
 	if f.Error() != nil {
@@ -216,7 +219,7 @@ func (c *consensus) servers() []raft.Server {
 	return f.Configuration().Servers
 }
 
-// others are the control ports of those but this one, first of those that vote.
+// others returns the control addresses of the other members in the Raft configuration, voters first.
 func (c *consensus) others() []string {
 	voters, rest := c.places()
 	return append(voters, rest...)
@@ -236,10 +239,11 @@ func (c *consensus) places() (voters, rest []string) {
 	return voters, rest
 }
 
-// askedAtOnce is how many members are asked at a time, beside those that vote, who leads.
+// askedAtOnce is how many non-voters are asked for the Raft leader per attempt.
 const askedAtOnce = 3
 
-// guides are members that may know who leads: those that vote, and each time some others, since all may have changed places. If each asked all when they start together, that would be most of their work.
+// guides returns members that may know the Raft leader: the voters, and a few non-voters in rotation, since all voters
+// may have been replaced. If every member asked all others at a simultaneous start, that would dominate their load.
 func (c *consensus) guides() []string {
 	voters, rest := c.places()
 	for range min(askedAtOnce, len(rest)) {
@@ -248,7 +252,8 @@ func (c *consensus) guides() []string {
 	return voters
 }
 
-// apply brings an entry into the log, and gives the state machine's error. One that would fail now is not worth an entry.
+// apply commits an entry and returns the state machine's error. An entry that would fail against the current state is
+// not appended.
 func (c *consensus) apply(entry []byte) error {
 	if _, err := c.m.Agreed().Change(entry); err != nil {
 		return err
@@ -271,13 +276,13 @@ func (c *consensus) change(change *group.Change) error {
 	return c.apply(text)
 }
 
-// machine applies the log. Its methods are raft's to call, one at a time but for those of snapshots.
+// machine is the Raft state machine. Raft calls its methods one at a time; only those of a snapshot run concurrently.
 type machine struct {
 	state Agreement
 	learn func(a Agreement, index uint64)
 }
 
-// Apply gives the error of the change.
+// Apply returns the error of the change.
 func (f *machine) Apply(l *raft.Log) any {
 	s, err := f.state.Change(l.Data)
 	if err != nil {
@@ -305,7 +310,7 @@ func (f *machine) Restore(r io.ReadCloser) error {
 	return nil
 }
 
-// snapshot is a state, which never changes.
+// snapshot wraps an immutable state.
 type snapshot struct{ state Agreement }
 
 func (s snapshot) Persist(to raft.SnapshotSink) error {

@@ -69,11 +69,12 @@ func (d boltDisk) OpenStore(dir string) (Store, raft.SnapshotStore, error) {
 
 func (boltDisk) RemoveStore(dir string) error { return os.RemoveAll(dir) }
 
-// consensusFile is what makes a directory a member's.
+// consensusFile is the Raft database. Its presence marks a member's directory.
 const consensusFile = "consensus.db"
 
-// FormerDir is where a member has its files that has come to another port since it ended: the names of these directories end in the port. "": it has not, or it shares the directory above
-// with others, which nothing but their ports tells apart.
+// FormerDir returns the directory of a member whose port has changed since its last run; directory names end in the
+// port. It returns "" if the port has not changed, or if several members share the parent directory, since only their
+// ports distinguish them.
 func FormerDir(dir string) (former string) {
 	if _, err := os.Stat(dir); err == nil {
 		return ""
@@ -90,7 +91,7 @@ func FormerDir(dir string) (former string) {
 			continue
 		}
 		at := filepath.Join(above, e.Name())
-		if s, err := os.Stat(filepath.Join(at, consensusFile)); err != nil || s.Size() == 0 { // that one is just beginning
+		if s, err := os.Stat(filepath.Join(at, consensusFile)); err != nil || s.Size() == 0 { // that member is just starting
 			continue
 		}
 		if former != "" {
@@ -101,7 +102,8 @@ func FormerDir(dir string) (former string) {
 	return former
 }
 
-// openStore opens a directory's database, and begins one if there is none. A former directory comes along, unless a process has that: then it is another member's.
+// openStore opens a directory's database, and creates it if it is missing. A former directory is renamed to dir, unless
+// a process has it open: then it belongs to another member.
 func openStore(dir, former string, log hclog.Logger) (*raftboltdb.BoltStore, error) {
 	open := func(dir string, patience time.Duration) (*raftboltdb.BoltStore, error) {
 		path := filepath.Join(dir, consensusFile)

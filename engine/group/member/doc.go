@@ -1,8 +1,10 @@
-// Package member is a server's, or an arbiter's, membership of a group: what package group decides comes here from the network and the disk, and goes there.
+// Package member implements the group membership of a server or an arbiter: it connects the state machine of package
+// group to the network and the disk.
 //
-// Members reach each other at their control ports. Every connection begins with a TLS handshake, in which both sides prove that they belong to the group, and a
-// greeting, which says who speaks to whom. Then it carries the consensus (hashicorp/raft), or calls: a request, a reply, and so on.
+// Members connect to each other's control ports. Every connection begins with a TLS handshake, in which both sides
+// prove that they belong to the group, and a greeting that identifies sender and recipient. It then carries Raft
+// traffic (hashicorp/raft) or request-response calls.
 //
-// Goroutines: run does what is due for this process, lead what is due for the whole group while this member leads the consensus, roles changes the server's role,
-// and there is a beacon for each other server while this one is the primary.
+// Goroutines: run does the periodic work of this process, lead does that of the whole group while this member is the
+// Raft leader, and roles changes the server's role. On the primary, one goroutine per other server sends heartbeats.
 package member

@@ -1,4 +1,4 @@
-// door: the control port. Every connection that comes is greeted, and then handed to whom it is for.
+// The control port: listeners, the handshake, and the dispatch of incoming connections.
 
 package member
 
@@ -22,10 +22,11 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group"
 )
 
-// protocol is the version of what members say to each other. Only equal ones speak.
+// protocol is the version of the protocol between members. Both sides must have the same.
 const protocol = 1
 
-// ControlPort is the port of a member's other members: 10000 above its clients', or below where there is none above. So nobody has to be told.
+// ControlPort derives the control port from the client port, so that it needs no configuration: 10000 above, or 10000
+// below if that is out of range.
 func ControlPort(port int) int {
 	if port+10000 > 65535 {
 		return port - 10000
@@ -33,17 +34,17 @@ func ControlPort(port int) int {
 	return port + 10000
 }
 
-// greeting is the first thing that who connects says.
+// greeting is the first message of the connecting side.
 type greeting struct {
 	Protocol int
-	Version  string // of the program, for people
+	Version  string // of the program, for error messages
 	Group    string
-	From     string `json:",omitempty"` // the member that speaks
-	Door     int    `json:",omitempty"` // and its control port
-	To       string // the member that is meant; "": whoever is there
-	Within   string `json:",omitempty"` // see Options.Within; "": whoever is there
-	Raft     bool   // the connection is for the consensus
-	Cast     bool   `json:",omitempty"` // it carries messages to all members
+	From     string `json:",omitempty"` // the sender's id
+	Door     int    `json:",omitempty"` // the sender's control port
+	To       string // the intended recipient; "": any
+	Within   string `json:",omitempty"` // see Options.Within; "": any
+	Raft     bool   // the connection carries Raft traffic
+	Cast     bool   `json:",omitempty"` // it carries broadcasts
 	Stream   string `json:",omitempty"` // it is for the server: see Options.Stream
 
 	Boot       string      `json:",omitempty"` // of From
@@ -52,25 +53,25 @@ type greeting struct {
 	Stop       *group.Stop `json:",omitempty"` // see Member.Stopped
 }
 
-// welcome is the reply.
+// welcome is the reply to a greeting.
 type welcome struct {
 	Error    string
 	ID, Boot string
-	Met      map[string]string `json:",omitempty"` // where others were, if nobody leads
-	Within   string            `json:",omitempty"` // to who is still in the log that this member's own has taken the place of: that one
+	Met      map[string]string `json:",omitempty"` // last known addresses of other members, if there is no Raft leader
+	Within   string            `json:",omitempty"` // this member's log, if the sender is still in the log that it replaced
 
 	Level      int         `json:",omitempty"`
 	Generation string      `json:",omitempty"`
 	Stop       *group.Stop `json:",omitempty"`
 }
 
-// patience is how long another member may take for a greeting or a reply.
+// patience is the timeout for another member's greeting or reply.
 const patience = time.Second
 
-// mostGreeting is for how long a greeting is waited for at most, also where the reply may take longer.
+// mostGreeting caps the timeout of a greeting, even for calls whose reply may take longer.
 const mostGreeting = 2 * patience
 
-// door has the listeners.
+// door owns the control port's listeners and tracks all control connections.
 type door struct {
 	m     *Member
 	port  int
@@ -83,12 +84,12 @@ type door struct {
 
 // Link is a connection between this member and another one.
 type Link struct {
-	Peer     string // its id; "": nobody has said yet
+	Peer     string // its id; "": not identified yet
 	Incoming bool
 	Since    time.Time
 }
 
-// Links are the connections that there are, without those of strangers.
+// Links returns the open connections, except those whose peer is not identified.
 func (m *Member) Links() (list []Link) {
 	m.door.mu.Lock()
 	defer m.door.mu.Unlock()
@@ -101,7 +102,7 @@ func (m *Member) Links() (list []Link) {
 	return list
 }
 
-// openDoor opens the port; nobody is let in yet.
+// openDoor binds the control port, but accepts no connections yet.
 func openDoor(m *Member) (*door, error) {
 	d := &door{m: m, port: m.o.Door, conns: map[net.Conn]*Link{}}
 	if d.port == 0 {
@@ -138,7 +139,7 @@ func (d *door) accept(l net.Listener) {
 		switch {
 		case errors.Is(err, net.ErrClosed):
 			return
-		case err != nil: // no file descriptors, most likely
+		case err != nil: // most likely out of file descriptors
 			d.m.rest(tick)
 			continue
 		}
@@ -146,7 +147,8 @@ func (d *door) accept(l net.Listener) {
 	}
 }
 
-// keep remembers a connection, made from here or there, so that it ends with the member; false: that has ended.
+// keep tracks an incoming or outgoing connection, so that it is closed with the member. It returns false if the member
+// is closed already.
 func (d *door) keep(conn net.Conn, peer string, incoming bool) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -173,7 +175,7 @@ func (d *door) close() {
 	}
 }
 
-// greet lets a connection in, or says why not.
+// greet runs the handshake of an incoming connection, and then serves it or rejects it with a reason.
 func (d *door) greet(raw net.Conn) {
 	m := d.m
 	if !d.keep(raw, "", true) {
@@ -227,7 +229,7 @@ func (d *door) greet(raw net.Conn) {
 	}
 }
 
-// letGo is a connection that says when it is closed.
+// letGo is a connection with a callback on Close.
 type letGo struct {
 	net.Conn
 	closed func()
@@ -239,7 +241,7 @@ func (c letGo) Close() error {
 	return err
 }
 
-// refusal says why somebody is not let in.
+// refusal returns why a greeting is rejected, "" if it is accepted.
 func (m *Member) refusal(g *greeting) string {
 	switch {
 	case g.Protocol != protocol:
@@ -264,7 +266,8 @@ var errClosing = errors.New("this member is closing")
 
 var errOther = errors.New("another member is at this address")
 
-// dial connects to the member with an id (""; any) at a control port. The welcome is that of who was found, also if that is another one.
+// dial connects to the member with an id ("": any) at a control address. The welcome comes from the member that
+// responded, even if that is a different one.
 func (m *Member) dial(to, address string, raft bool, patience time.Duration) (net.Conn, *welcome, error) {
 	return m.connect(&greeting{Protocol: protocol, Version: m.o.Version, Group: m.o.Group, Within: m.within, To: to, Raft: raft}, address, patience)
 }
@@ -288,7 +291,7 @@ func (m *Member) connect(g *greeting, address string, patience time.Duration) (n
 	if err = write(conn, g); err == nil {
 		err = read(conn, w)
 	}
-	if w.ID != "" { // also if it is not the one that was looked for
+	if w.ID != "" { // even if it is not the intended member
 		m.met.note(w.ID, address)
 		m.met.hear(w.Met)
 		m.sighted(w.ID, group.Sighting{Boot: w.Boot, Level: w.Level, Stop: w.Stop})
@@ -310,7 +313,8 @@ func (m *Member) connect(g *greeting, address string, patience time.Duration) (n
 	return letGo{conn, func() { m.door.end(raw) }}, w, nil
 }
 
-// desert takes note that others have gone on in another log. This member takes no writes any more, whoever is still in the old one with it.
+// desert records that other members have moved to a new log. This member accepts no more writes, regardless of which
+// members remain in the old log.
 func (m *Member) desert(at, within string) {
 	m.mu.Lock()
 	known := m.deserted
@@ -322,7 +326,7 @@ func (m *Member) desert(at, within string) {
 	}
 }
 
-// control is the address of a member's control port, "" if nobody knows where it is.
+// control returns the address of a member's control port, "" if it is unknown.
 func control(o *group.Member) string {
 	if o.Lost() {
 		return ""
@@ -334,10 +338,10 @@ func control(o *group.Member) string {
 	return net.JoinHostPort(o.Host, strconv.Itoa(port))
 }
 
-// mostMessage is the longest message that is read: a group's state has some hundred bytes a member.
+// mostMessage is the size limit of a message. A group's state takes a few hundred bytes per member.
 const mostMessage = 1 << 20
 
-// write sends a message: its length in four bytes, and itself.
+// write sends a message as JSON, after a four-byte length.
 func write(w io.Writer, message any) error {
 	text, err := json.Marshal(message)
 	if err != nil {
@@ -356,7 +360,7 @@ func read(r io.Reader, message any) error {
 	if n > mostMessage {
 		return fmt.Errorf("a message of %d bytes", n)
 	}
-	text, err := io.ReadAll(io.LimitReader(r, n)) // takes memory as it comes
+	text, err := io.ReadAll(io.LimitReader(r, n)) // allocates only as data arrives
 	if err != nil {
 		return err
 	}
