@@ -1,4 +1,4 @@
-// Files: what a member must not forget, since others count on it.
+// Files: the persistent state of a member, on which other members rely.
 
 package member
 
@@ -16,7 +16,7 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 )
 
-// remember gives what is kept under a name, and keeps what is given if there is nothing yet.
+// remember returns the value stored under a name. If there is none, it stores and returns begin.
 func (f *files) remember(name, begin string) (string, error) {
 	if old, err := f.Get([]byte(name)); err == nil {
 		return string(old), nil
@@ -24,19 +24,19 @@ func (f *files) remember(name, begin string) (string, error) {
 	return begin, f.Store.Set([]byte(name), []byte(begin))
 }
 
-// files are a member's directory.
+// files is a member's open directory.
 type files struct {
 	Store
 	snapshots raft.SnapshotStore
 	id        string
 	log       hclog.Logger
-	alone     <-chan struct{} // closed when nobody hears this member any more
-	refused   atomic.Bool     // the disk has not taken the latest entries of the log
+	alone     <-chan struct{} // closed once the member's connections are closed
+	refused   atomic.Bool     // the latest write to the log failed
 }
 
 const keyID = "member"
 
-// openFiles opens the directory, or begins one with an id; "": a new one.
+// openFiles opens the directory, or creates it with the id begin; "": a random id.
 func openFiles(disk Disk, dir, begin string, log hclog.Logger, alone <-chan struct{}) (*files, error) {
 	store, snapshots, err := disk.OpenStore(dir)
 	if err != nil {
@@ -58,7 +58,7 @@ func openFiles(disk Disk, dir, begin string, log hclog.Logger, alone <-chan stru
 	return f, nil
 }
 
-// recall gives what was agreed as far as this directory knows, before anybody is asked. The latest entries may not have been certain.
+// recall replays the local snapshot and log without contacting other members. The latest entries may be uncommitted.
 func (f *files) recall(begin Agreement) Agreement {
 	a, from := begin, uint64(0)
 	if list, err := f.snapshots.List(); err == nil && len(list) > 0 {
@@ -87,14 +87,15 @@ func (f *files) recall(begin Agreement) Agreement {
 	return a
 }
 
-// reserved is how much room the file has for decisions to come, so that a full disk does not end this member's part in them: about a thousand fit.
+// reserved is the space that the file keeps for future entries, about a thousand, so that a full disk does not stop
+// this member from taking part in Raft.
 const reserved = 1 << 20
 
-// reserve makes that room. What is removed from the file leaves its pages there.
+// reserve allocates that space. The file keeps the pages of a deleted value.
 func (f *files) reserve() error {
 	bolt, ok := f.Store.(*raftboltdb.BoltStore)
 	if !ok {
-		return f.Store.Set([]byte("reserve"), nil) // only finds out whether the disk takes writes
+		return f.Store.Set([]byte("reserve"), nil) // only checks that the disk accepts writes
 	}
 	if s := bolt.Stats(); s.FreePageN+s.PendingPageN > reserved/os.Getpagesize()/2 {
 		return nil
@@ -111,22 +112,22 @@ func (f *files) StoreLogs(entries []*raft.Log) error {
 	err := f.Store.StoreLogs(entries)
 	if err == nil {
 		f.writes()
-		_ = f.reserve() // while there is some, a full disk is no concern of the group's
+		_ = f.reserve() // a full disk does not affect the group while some reserve is left
 	} else if !f.refused.Swap(true) {
 		f.log.Error("Cannot write the Raft log; this member does not vote until the disk takes writes again", "error", err)
 	}
 	return err
 }
 
-// writes takes note that the disk takes the log.
+// writes records that the log is writable.
 func (f *files) writes() {
 	if f.refused.Swap(false) {
 		f.log.Info("The Raft log is writable again")
 	}
 }
 
-// Set and SetUint64 wait for a disk that is full: the consensus would end the process, and with it the server, over a vote that it cannot write down. Others vote
-// meanwhile. So a leader that cannot store its log does not come back as the leader.
+// Set and SetUint64 retry while the disk is full, because Raft would crash the process, and with it the server, over a
+// vote that it cannot store. The other members vote meanwhile, so a leader that cannot store its log is not re-elected.
 func (f *files) Set(key, value []byte) error {
 	return f.insist(func() error { return f.Store.Set(key, value) })
 }
@@ -155,7 +156,7 @@ func (f *files) insist(set func() error) error {
 	}
 }
 
-// room tells whether the disk takes entries again, if it did not. A vote needs so little that it may find room where they do not.
+// room returns an error while the disk still rejects log entries. A vote is so small that it may fit where they do not.
 func (f *files) room() error {
 	if !f.refused.Load() {
 		return nil

@@ -1,4 +1,4 @@
-// A planned change of the primary: nothing is lost.
+// Handover: a planned failover, which loses no writes.
 
 package member
 
@@ -18,7 +18,8 @@ var (
 	errStays     = errors.New("the handover was not committed, so this server stays the primary")
 )
 
-// HandOver has a replica take the primary's place that has all data: a certain one, or the first ("") that does. The caller lets nobody change anything meanwhile.
+// HandOver promotes a replica that has all data: the one at the address to, or the first that has caught up (""). The
+// caller blocks all writes meanwhile.
 func (m *Member) HandOver(to string, patience time.Duration) error {
 	for begin := time.Now(); ; m.rest(5 * time.Millisecond) {
 		m.mu.Lock()
@@ -60,17 +61,18 @@ func (m *Member) HandOver(to string, patience time.Duration) error {
 	}
 }
 
-// StopsIn says that the server is about to end, and waits for so long at most until its group has decided who comes next: a majority may be gone by then.
+// StopsIn announces that the server is about to exit, and limits how long it waits for a handover to be committed: the
+// quorum may be gone by then.
 func (m *Member) StopsIn(d time.Duration) { m.stops.Store(int64(m.clock() + d)) }
 
-// Heirs tells whether this server is the primary, and a replica could take its place by itself.
+// Heirs reports whether this server is the primary and has a replica that could be promoted automatically.
 func (m *Member) Heirs() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.node.Leads() && slices.ContainsFunc(m.node.State().Members, func(o group.Member) bool { return o.InStep && !o.Stays })
 }
 
-// AskHandOver has the primary hand its role over, whoever that is: to a certain replica, by its address, or to any ("").
+// AskHandOver asks the current primary to hand over to the replica at an address, or to any replica ("").
 func (m *Member) AskHandOver(to string) error {
 	s := m.State()
 	p := s.Find(s.Primary)
@@ -89,7 +91,8 @@ func (m *Member) AskHandOver(to string) error {
 	return err
 }
 
-// yield has the group decide. Without an answer nobody knows what it will be: then the replica is put out of step (see group.Node.Drops), which is an answer too.
+// yield proposes the replica's promotion and waits for the outcome. If the proposal gets no response, the replica is
+// dropped from the in-sync set (see group.Node.Drops), which also settles the outcome.
 func (m *Member) yield(id string) error {
 	m.mu.Lock()
 	c := m.node.Yield(m.clock(), id)

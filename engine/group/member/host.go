@@ -1,4 +1,4 @@
-// Where a member is, if nobody says so.
+// Detection of a member's address when none is configured.
 
 package member
 
@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Local tells whether hosts to listen at are all this machine's own.
+// Local reports whether all bind addresses are loopback addresses.
 func Local(listen []string) bool {
 	for _, host := range listen {
 		host = strings.Trim(strings.TrimPrefix(host, "-"), "[]")
@@ -18,7 +18,8 @@ func Local(listen []string) bool {
 	return true
 }
 
-// OwnHost is where others reach this machine: the first address that it listens at, or, where it listens everywhere, the one from which it reaches the others.
+// OwnHost returns the address at which others reach this machine: the first specific bind address or, with a wildcard
+// bind, the source address of the route to the others.
 func OwnHost(listen, others []string) string {
 	for _, host := range listen {
 		host = strings.Trim(strings.TrimPrefix(host, "-"), "[]")
@@ -41,7 +42,7 @@ func OwnHost(listen, others []string) string {
 	return "127.0.0.1"
 }
 
-// IsOwn tells whether an address is one of this machine's.
+// IsOwn reports whether an address belongs to one of this machine's interfaces.
 func IsOwn(host string) bool {
 	addresses, _ := net.InterfaceAddrs()
 	for _, a := range addresses {

@@ -29,7 +29,7 @@ import (
 // certificate authority in its certificate request.
 const keyringProtocol = "cachesrv-keyring/1"
 
-// The serial number of a certificate tells the peer whether it can rely on the signing key. Legacy peers always use 1.
+// The serial number of a certificate shows the peer whether it can rely on the signing key. Legacy peers always use 1.
 const (
 	serialSettled   = 1 // the secret is configured, and its key survives a restart
 	serialUnsettled = 2 // it is a previous secret, or its key has not been stored yet

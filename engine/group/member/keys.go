@@ -38,10 +38,12 @@ func IsAuthError(err error) bool {
 	return errors.Is(err, errSecret) || errors.Is(err, errCertificate) || errors.As(err, &op) && op.Op == "remote error"
 }
 
-// guesses is what one guess at the secret costs somebody who has seen a certificate made from it.
+// guesses is the PBKDF2 iteration count: the cost of one guess at the secret for an attacker who has seen a certificate
+// derived from it.
 const guesses = 200_000
 
-// The seed of clusters without a secret, which anybody can work out. For a node that has it here, the start costs less than half of the processor's time.
+// The precomputed seed of clusters without a secret, which is public anyway. It saves more than half of a node's CPU
+// time at startup.
 const openCluster, openSeed = "cluster", "8127872ea3494c481e15ab96bccd1c82c8bfffb749936283945a965e1603655c"
 
 // seeds caches the results of stretch, which takes tens of milliseconds. Callers must not modify a seed.
@@ -88,7 +90,8 @@ func SecretKeys(group, secret string) (*Keys, error) {
 	return ring.keys(), ring.markStored(ring.set)
 }
 
-// CertificateKeys makes keys of certificates: whoever shows one of the same authority is let in. The files are followed when they change, since members outlive certificates.
+// CertificateKeys makes keys from certificates: any peer with a certificate from the same certificate authority is
+// accepted. The files are reloaded when they change, since members outlive certificates.
 func CertificateKeys(files certs.Files, log hclog.Logger) (*Keys, error) {
 	return liveCertificateKeys(func() certs.Files { return files }, log)
 }

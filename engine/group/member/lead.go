@@ -1,4 +1,4 @@
-// What the member does for the whole group that leads the consensus.
+// What the Raft leader does for the whole group.
 
 package member
 
@@ -12,10 +12,11 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group"
 )
 
-// arrangePeriod is how often the leader looks whether the right members vote, beside when the members change.
+// arrangePeriod is how often the leader checks the set of voters, in addition to when the membership changes.
 const arrangePeriod = 500 * time.Millisecond
 
-// Reset has the group forget the members that do not answer. The primary is only forgotten if its process has certainly ended: else it might still take writes.
+// Reset removes the unresponsive members from the group. The primary is removed only if its process has certainly
+// exited, since it might otherwise still accept writes.
 func (m *Member) Reset() error {
 	_, err := m.toLeader(&request{Reset: true})
 	return err
@@ -60,13 +61,13 @@ func (m *Member) silent(s *group.State) (ids []string) {
 	return ids
 }
 
-// MostAnswer tells whether more than half of those that vote do now, so that they can decide, or soon will.
+// MostAnswer reports whether a quorum of the voters responds now, so that they can commit entries, or soon will.
 func (m *Member) MostAnswer() bool {
 	voters := &group.State{Members: m.voters()}
 	return 2*len(m.silent(voters)) < len(voters.Members)
 }
 
-// voters are the members that decide.
+// voters returns the members that vote in Raft.
 func (m *Member) voters() (list []group.Member) {
 	servers := m.consensus.servers()
 	for _, o := range m.Agreed().Members() {
@@ -77,7 +78,7 @@ func (m *Member) voters() (list []group.Member) {
 	return list
 }
 
-// arrange keeps those who vote as they should be.
+// arrange is the goroutine that reconciles the set of voters.
 func (m *Member) arrange() {
 	t := time.NewTicker(arrangePeriod)
 	defer t.Stop()
@@ -142,7 +143,7 @@ func (m *Member) upgrade() {
 	m.upgraded = a
 }
 
-// lookAgain looks for members that were silent and answer now.
+// lookAgain probes the members marked as unresponsive, and clears the mark of those that respond.
 func (m *Member) lookAgain(a Agreement) {
 	for _, id := range absent(a) {
 		_, s := a.Group(id)
@@ -162,7 +163,7 @@ func (m *Member) lookAgain(a Agreement) {
 	}
 }
 
-// background proposes an entry that will be proposed again if it does not come about.
+// background proposes an entry asynchronously. It is for entries that are proposed again if they are not committed.
 func (m *Member) background(entry any) {
 	m.start("change", func() {
 		if err := m.Propose(entry, false); err != nil {

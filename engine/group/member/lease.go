@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// forever is long enough, and still a time that can be written.
+	// forever is effectively unlimited, yet gives a representable time.
 	forever = 100 * 365 * 24 * time.Hour
 
 	// mostStep is how far the wall clock may jump ahead unnoticed. It is within the margin of group.Expiry.
@@ -23,9 +23,9 @@ func (m *Member) clockSkew(now time.Time) time.Duration {
 	return m.o.System.Now().Round(0).Sub(m.started.Round(0)) - now.Sub(m.started)
 }
 
-// checkClock notices a wall clock that has jumped ahead. That cannot be told from a suspended host, whose monotonic
-// clock has stopped while leases ran out. The server checks both clocks and stops at once, and from here on only later
-// heartbeats count. mu is held.
+// checkClock detects a wall clock that has jumped ahead. That is indistinguishable from a suspended host, whose
+// monotonic clock has stopped while leases expired. The server checks both clocks and stops at once, and from here on
+// only later heartbeats count. mu is held.
 func (m *Member) checkClock() {
 	now := time.Now()
 	skew := m.clockSkew(now)

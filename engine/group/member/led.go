@@ -1,4 +1,5 @@
-// Who led the consensus until when. What a leader grants to others by the clock, outside of the log, has to be over before the next one gives it to somebody else.
+// Leadership history: until when earlier Raft leaders were acknowledged. A time-based grant that a leader makes outside
+// the log must expire before the next leader makes a conflicting one.
 
 package member
 
@@ -12,17 +13,19 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// led is when this member has last acknowledged leaders, itself among them. A process that has started may have acknowledged one until then.
+// led records when this member last acknowledged a leader, including itself. A new process assumes that its predecessor
+// acknowledged one until the start.
 type led struct {
 	mu     sync.Mutex // guards what follows
 	term   uint64     // of the latest leader
 	last   time.Time
-	before time.Time // the same of all leaders before it
+	before time.Time // last, for all earlier leaders
 }
 
 var errDeposed = errors.New("another member is the Raft leader")
 
-// acknowledge takes note of an acknowledgement before it is given. false: there is a newer leader, who may have been told already that there will be none.
+// acknowledge records an acknowledgement before it is sent. It returns false if there is a newer leader, which may
+// already have been promised that no more are sent.
 func (l *led) acknowledge(term uint64, at time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -35,14 +38,16 @@ func (l *led) acknowledge(term uint64, at time.Time) bool {
 	return term == l.term
 }
 
-// since tells how long ago a leader before that of a term was last acknowledged; false: this member does not follow that one yet, so it may still acknowledge another one.
+// since returns how long ago a leader of an earlier term was last acknowledged. It returns false if this member does
+// not follow that term's leader yet, and so may still acknowledge another one.
 func (l *led) since(term uint64) (time.Duration, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return time.Since(l.before), term == l.term
 }
 
-// Confirmed is a time at which this member certainly led the consensus: more than half of those that vote have acknowledged what it sent them then or later. Zero: it does not lead, or nobody has yet.
+// Confirmed returns a time at which this member was certainly the Raft leader: a quorum has acknowledged requests sent
+// then or later. It is zero if this member is not the leader, or has no such quorum yet.
 func (m *Member) Confirmed() time.Time {
 	term := m.consensus.raft.CurrentTerm()
 	var at []time.Time
@@ -62,7 +67,8 @@ func (m *Member) Confirmed() time.Time {
 	return at[(len(at)-1)/2]
 }
 
-// Deposed is a time behind everything that Confirmed has said, or will say, to members that led before this one. It asks those that vote; false: not enough of them follow this one by now.
+// Deposed returns an upper bound of every time that Confirmed has returned, or will return, on earlier leaders. It asks
+// the voters; known is false if no quorum follows this leader yet.
 func (m *Member) Deposed() (last time.Time, known bool) {
 	term := m.consensus.raft.CurrentTerm()
 	servers := m.consensus.servers()
@@ -85,14 +91,14 @@ func (m *Member) Deposed() (last time.Time, known bool) {
 		case <-m.quit:
 			return last, false
 		}
-		if 2*follow > votes { // the others may be gone
+		if 2*follow > votes { // the others may be down
 			return last, m.consensus.leads() && m.consensus.raft.CurrentTerm() == term
 		}
 	}
 	return last, false
 }
 
-// unled is when a member has last acknowledged a leader before that of a term, which is this one; zero: nobody knows.
+// unled returns when a member last acknowledged a leader before this one, which leads in term; zero if that is unknown.
 func (m *Member) unled(s raft.Server, term uint64) time.Time {
 	if string(s.ID) == m.id {
 		own := &m.consensus.wire.led

@@ -1,4 +1,4 @@
-// Member: its life, and what it is due to do.
+// Member: its life cycle and main loop.
 
 package member
 
@@ -19,16 +19,16 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group"
 )
 
-// Options say who the member is.
+// Options configure a member.
 type Options struct {
-	group.Member          // where others reach it: Host, Port and so on
-	Group        string   // its name
-	Dir          string   // where it keeps what it has promised; it belongs to this member alone
-	Former       string   // where that was before it came to another port: see FormerDir
-	Listen       []string // the hosts at which its control port is open
-	Door         int      // that port; 0: it follows from Port
-	Join         []string // control ports of other members; none: it founds the group, unless it is in one
-	Alone        bool     // it goes on with what was agreed, and without the others: more than half of those that decided are gone for good
+	group.Member          // its address: Host, Port and so on
+	Group        string   // the group's name
+	Dir          string   // holds its persistent state; not shared with other members
+	Former       string   // Dir before the port changed: see FormerDir
+	Listen       []string // bind addresses of the control port
+	Door         int      // control port; 0: derived from Port
+	Join         []string // control addresses of other members; none: it creates the group, unless it is in one
+	Alone        bool     // recover the log as the only voter, after the quorum was lost permanently
 	Keys         *Keys
 	Version      string // of the program
 	Log          hclog.Logger
@@ -40,37 +40,37 @@ type Options struct {
 	generation string                           // of a plain group that is recovered or rejoined; "": the stored one
 	superseded func(generation, control string) // called when a member of a later generation is met
 
-	// What may be nil:
-	Within   string                             // with Begin: which log the member joins, as Member.Within of another one says; who has left one is still known there by its id and address. A founder without it gives its log a new name
-	Left     string                             // with Within: the log that its members have given up for this one, since it could not decide any more. Who is still in that is told so
-	Deserted func(at, from, to string)          // called when the others have done that: the control port of one of them, this member's log, and theirs
-	Begin    Agreement                          // what is agreed before the first entry; nil: the log is about one group
-	Recalled func(id string, a Agreement)       // called first of all, with the member's id and what it knew when it ended: others may be away for long
+	// Optional:
+	Within   string                             // with Begin: the log to join, as Member.Within of another member returns it. A member that has left a log is still known there by its id and address. A founder without it gives its log a new name
+	Left     string                             // with Within: the log that this one replaced after a loss of quorum. Members still in that log are notified
+	Deserted func(at, from, to string)          // called when the others have replaced this member's log: the control address of one of them, this member's log, and theirs
+	Begin    Agreement                          // the state before the first entry; nil: the log holds a single group
+	Recalled func(id string, a Agreement)       // called first, with the member's id and its last known state: the others may be down for a long time
 	Changed  func(Agreement)                    // called with every new state, before the server's role changes
-	Joining  func(self group.Member) any        // the entry by which the member joins, if that is not a group.Change
-	Patience func() time.Duration               // for how long a primary without replicas goes on that does not hear of the others, and a silent member counts as one that answers; Begin is a Census then
-	Ask      func(question []byte) (any, error) // answers other servers
-	Hear     func(message []byte)               // gets what other members have cast
-	Locate   func(others []string) string       // before it joins: the host where it is now; others are control ports. nil: it stays where it is
-	Found    func(host string)                  // told where others can reach this member, if they cannot where it says
-	Stream   func(what string, conn net.Conn)   // gets the connections that other members make by Member.Stream, and closes them
+	Joining  func(self group.Member) any        // returns the entry by which the member joins, if that is not a group.Change
+	Patience func() time.Duration               // node timeout: how long an isolated primary without replicas accepts writes, and a silent member counts as responsive; Begin must then be a Census
+	Ask      func(question []byte) (any, error) // handles requests from other servers
+	Hear     func(message []byte)               // receives the broadcasts of other members
+	Locate   func(others []string) string       // returns the member's current host before it joins; others are control addresses. nil: the host is fixed
+	Found    func(host string)                  // called with the host at which others reach this member, if the announced one fails
+	Stream   func(what string, conn net.Conn)   // receives the connections that other members open with Member.Stream, and must close them
 }
 
-// Server is the server whose role is decided. Lead and Follow are called by one goroutine, the others by any.
+// Server is the server whose role the group decides. Lead and Follow are called by one goroutine, the others by any.
 type Server interface {
-	// Lead has it take writes, as long as it has a lease.
+	// Lead makes it accept writes while it has a lease.
 	Lead()
-	// Follow has it replicate the data of another one.
+	// Follow makes it replicate another server.
 	Follow(host string, port int)
-	// Lease says until when it may take writes.
+	// Lease sets until when it may accept writes.
 	Lease(until time.Time)
-	// Need names the replicas, by the addresses of their clients' ports, that could take over: a change is safe when all have it.
+	// Need lists the failover candidates by client address: a write is safe once all of them have it.
 	Need(replicas []string)
-	// HandOver has a replica take its place, with Member.HandOver: a certain one, by its address, or any ("").
+	// HandOver promotes a replica with Member.HandOver: the one at an address, or any ("").
 	HandOver(to string) error
-	// Place is where its data is. It is asked for every beacon.
+	// Place returns its replication position. It is called for every heartbeat.
 	Place() Place
-	// HasData tells whether there is any.
+	// HasData reports whether it holds any data.
 	HasData() bool
 }
 
@@ -80,10 +80,10 @@ type Candidate interface {
 	Position() (p group.Position, durable bool)
 }
 
-// Place is where a server's data is in the stream of changes.
+// Place is a server's position in the replication stream.
 type Place struct {
-	Follows  bool   // the stream comes from the primary, and all data has come
-	History  string // id of the stream
+	Follows  bool   // it is streaming from the primary, and the initial sync is complete
+	History  string // replication id
 	Offset   uint64
 	Priority int
 	Sync     bool   `json:",omitempty"` // replication-durability is sync
@@ -91,7 +91,7 @@ type Place struct {
 	Fault    string `json:",omitempty"` // why it must not be promoted
 }
 
-// Member is one. Its methods may be called from any goroutine.
+// Member is one process's membership of a group. Its methods may be called from any goroutine.
 type Member struct {
 	o       Options
 	log     hclog.Logger
@@ -102,26 +102,26 @@ type Member struct {
 	started time.Time
 
 	generation string    // see recover.go
-	upgraded   Agreement // the last one that upgrade has dealt with; it belongs to the goroutine of arrange
+	upgraded   Agreement // the last state that upgrade has handled; owned by the arrange goroutine
 
-	mu        sync.Mutex   // guards what follows; inside of it only the server's Lease is called
-	at        group.Member // where others reach it
+	mu        sync.Mutex   // guards what follows; under it only the server's lease methods are called: see publish
+	at        group.Member // its announced address
 	agreed    Agreement
-	group     string // the name of the one that node belongs to
+	group     string // the name of node's group
 	node      *group.Node
 	elections map[string]*group.Election // by group
-	busy      map[string]bool            // what is being done in the background: see once
+	busy      map[string]bool            // running background tasks: see once
 	leaving   bool                       // see Leave
 	again     bool                       // see TellAgain
-	beacons   map[string]bool            // members that get beacons
-	cut       bool                       // the connection by which the primary's beacons came has ended
-	probing   bool                       // it is being found out why
-	touched   time.Time                  // when this member last knew that the others can decide
-	behind    bool                       // it was out of touch for so long that they may have given its place away: see catchUp
-	deserted  bool                       // the others have gone on in another log, and may have given its place away for good
-	next      chan struct{}              // closed when obeyed has grown
-	said      string                     // the last reason why there is no failover, in the log
-	skew      time.Duration              // of the wall clock against the monotonic one, at the last look
+	beacons   map[string]bool            // members that heartbeats are being sent to
+	cut       bool                       // the primary's heartbeat connection has closed
+	probing   bool                       // watchPrimary is probing the primary
+	touched   time.Time                  // when this member last knew that there was a quorum
+	behind    bool                       // it was out of contact for so long that it may have been replaced: see catchUp
+	deserted  bool                       // the others have moved to a new log, and may have replaced it permanently
+	next      chan struct{}              // closed when obeyed advances
+	said      string                     // the last reason logged by say
+	skew      time.Duration              // of the wall clock against the monotonic one, at the last check
 	jumped    time.Time                  // when the wall clock last jumped ahead
 	sync      bool                       // Place.Sync at the last heartbeat
 	grants    grants                     // as the Raft leader
@@ -136,42 +136,44 @@ type Member struct {
 	door      *door
 	consensus *consensus
 
-	refused  atomic.Bool // another process is this member: this one must not vote in its name
+	refused  atomic.Bool // another process has this member's id, so this one must not vote
 	panicked atomic.Bool // see start
 	stopping atomic.Bool // see Stopping
 	met      met
 	calls    pool[net.Conn]
 	casts    casts
-	stops    atomic.Int64          // on the member's clock: when the server ends, whatever has become of its role by then; 0: it goes on
-	index    atomic.Uint64         // of the latest entry that has changed what is agreed
-	obeyed   atomic.Uint64         // up to where the server obeys
-	silence  chan raft.Observation // from the consensus
+	stops    atomic.Int64          // on the member's clock: when the server exits, even with a handover pending; 0: it is not stopping
+	index    atomic.Uint64         // of the latest entry that changed the state
+	obeyed   atomic.Uint64         // the index up to which the server has applied the log
+	silence  chan raft.Observation // failed Raft heartbeats
 
-	due   chan struct{} // something for run
-	vote  chan struct{} // something for lead
-	seats chan struct{} // something for arrange
-	turn  chan struct{} // something for roles
+	due   chan struct{} // wakes run
+	vote  chan struct{} // wakes lead
+	seats chan struct{} // wakes arrange
+	turn  chan struct{} // wakes roles
 	quit  chan struct{}
-	alone chan struct{} // closed when nobody hears this member any more
+	alone chan struct{} // closed once the member's connections are closed
 	going sync.WaitGroup
 }
 
-// tick is how often run looks by itself while something is going on; restTick while everything is as it should be.
+// tick is the polling interval of run while something is in progress, restTick in the steady state.
 const (
 	tick     = 200 * time.Millisecond
 	restTick = time.Second
 )
 
-// fastTick is how often somebody looks who waits for an answer that comes soon, longTick how often a member tries again that the others do not take in.
+// fastTick is the polling interval for results that are expected soon, longTick the retry interval of a member that
+// cannot join.
 const (
 	fastTick = 5 * time.Millisecond
 	longTick = 2 * tick
 )
 
-// electionTick is how often a claim is made again while those who vote choose their leader: that takes some 30 ms if the one before hands the lead over.
+// electionTick is the retry interval of a claim during a Raft election, which takes about 30 ms after a leadership
+// transfer.
 const electionTick = 20 * time.Millisecond
 
-// Open takes part in the group from now on.
+// Open starts a member, which takes part in its group until Close.
 func Open(o Options) (*Member, error) {
 	boot := make([]byte, 8)
 	if _, err := rand.Read(boot); err != nil {
@@ -181,7 +183,7 @@ func Open(o Options) (*Member, error) {
 		o.System = engine.OS{}
 	}
 	o.Level = group.Level
-	named := o.Begin != nil // a plain group has its name for that
+	named := o.Begin != nil // a plain group is identified by its group name
 	if !named {
 		o.Begin = one{&group.State{}}
 	}
@@ -204,7 +206,7 @@ func Open(o Options) (*Member, error) {
 		if m.within = o.Within; m.within == "" && len(o.Join) == 0 {
 			m.within = m.boot
 		}
-		if o.Alone { // those that come back must not be taken for members of the same log
+		if o.Alone { // returning members must not be mistaken for members of the same log
 			m.left = o.Left
 			err = errors.Join(files.Store.Set([]byte("within"), []byte(m.within)), files.Store.Set([]byte("left"), []byte(m.left)))
 		} else {
@@ -241,7 +243,7 @@ func Open(o Options) (*Member, error) {
 	return m, nil
 }
 
-// Close ends the membership for this process. Others take the server for dead.
+// Close ends this process's membership. The other members consider the server dead.
 func (m *Member) Close() {
 	close(m.quit)
 	if m.o.Server != nil {
@@ -262,8 +264,8 @@ func (m *Member) closing() bool {
 	}
 }
 
-// start runs f until it ends, which it has to do after Close. After a panic a part of the member is missing, so it
-// reports a fault from then on.
+// start runs f in a goroutine; f must return after Close. After a panic a part of the member is missing, so it reports
+// a fault from then on.
 func (m *Member) start(name string, f func()) {
 	m.going.Add(1)
 	engine.Go(name, m.log, func() {
@@ -277,14 +279,14 @@ func (m *Member) start(name string, f func()) {
 // clock is the member's monotonic clock. It may stop while the host is suspended: see checkClock.
 func (m *Member) clock() time.Duration { return time.Since(m.started) }
 
-// State is what the member knows to be agreed about its group.
+// State returns the latest committed state of its group that the member knows.
 func (m *Member) State() *group.State {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.node.State()
 }
 
-// Agreed is all that it knows to be agreed.
+// Agreed returns the latest committed state of the whole log that the member knows.
 func (m *Member) Agreed() Agreement {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -295,14 +297,14 @@ func (m *Member) Agreed() Agreement {
 func (m *Member) Host() string { return m.At().Host }
 func (m *Member) Port() int    { return m.At().Port }
 
-// At is where others reach it.
+// At returns the member's announced address.
 func (m *Member) At() group.Member {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.at
 }
 
-// Move tells the others that this member is reached elsewhere.
+// Move changes the member's address and announces it to the others.
 func (m *Member) Move(to func(at *group.Member)) {
 	m.mu.Lock()
 	to(&m.at)
@@ -313,8 +315,9 @@ func (m *Member) Move(to func(at *group.Member)) {
 // ControlOf is the address of a member's control port.
 func (m *Member) ControlOf(o *group.Member) string { return control(o) }
 
-// Leave has the others go on without this member, which is to be closed then. tell lets them know. It waits until they do not count on its vote any more, but not for ever: for most where nobody else is there who could decide
-// that, and five times as long where somebody is, as they could decide nothing if it went too soon.
+// Leave removes this member from the group; the caller then closes it. tell proposes the removal. Leave waits until the
+// member is no longer a voter: up to most if no other member could commit that, and up to five times as long otherwise,
+// since the others would lose their quorum if it left too soon.
 func (m *Member) Leave(tell func() error, most time.Duration) error {
 	m.mu.Lock()
 	m.leaving = true // or it would join again
@@ -322,7 +325,7 @@ func (m *Member) Leave(tell func() error, most time.Duration) error {
 	err := tell()
 	begin := time.Now()
 	for last := begin; err == nil && m.consensus.votes() && !m.dismissed(); m.rest(fastTick) {
-		if m.consensus.accompanied() || !m.consensus.leads() && m.MostAnswer() { // they may be choosing who leads, which takes long on a busy machine
+		if m.consensus.accompanied() || !m.consensus.leads() && m.MostAnswer() { // they may be electing a leader, which is slow on a busy machine
 			last = time.Now()
 		}
 		if m.closing() || time.Since(last) >= most || time.Since(begin) >= 5*most {
@@ -332,13 +335,14 @@ func (m *Member) Leave(tell func() error, most time.Duration) error {
 	return err
 }
 
-// InTouch tells whether the member can know what is agreed: it leads the consensus, or has just heard of who does. A process that has stood still has not.
+// InTouch reports whether the member can know the committed state: it is the Raft leader, or has just heard from it. A
+// process that has been paused has not.
 func (m *Member) InTouch() bool { return m.consensus.inTouch() }
 
-// Touched is when the member last knew that it could; zero: never.
+// Touched returns when the member was last in contact with a Raft leader; zero: never.
 func (m *Member) Touched() time.Time { return m.consensus.touched() }
 
-// Voters is how many members decide.
+// Voters returns the number of Raft voters.
 func (m *Member) Voters() (count int) {
 	for _, s := range m.consensus.servers() {
 		if s.Suffrage == raft.Voter {
@@ -348,19 +352,19 @@ func (m *Member) Voters() (count int) {
 	return count
 }
 
-// Votes tells whether this member is one of them.
+// Votes reports whether this member is a voter.
 func (m *Member) Votes() bool { return m.consensus.votes() }
 
-// Others are the control ports of the other members of the log, also while nobody leads it.
+// Others returns the control addresses of the other members of the log, even while it has no leader.
 func (m *Member) Others() []string { return m.consensus.others() }
 
-// Within names the log that the member takes part in, among others with the same Group.
+// Within returns the name of the member's log, which distinguishes it from others with the same Group.
 func (m *Member) Within() string { return m.within }
 
-// ID is the member's own.
+// ID returns the member's id.
 func (m *Member) ID() string { return m.id }
 
-// wake has a goroutine look for what is due.
+// wake signals a goroutine without blocking.
 func wake(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -368,11 +372,12 @@ func wake(c chan struct{}) {
 	}
 }
 
-// learn is told by the consensus what is agreed by now. In another group the member has promised nothing, and nobody has promised it anything.
+// learn is called by the state machine with each committed state. A member that changes groups gets a new node, since
+// no promises carry over in either direction.
 func (m *Member) learn(a Agreement, index uint64) {
 	m.mu.Lock()
 	m.agreed = a
-	if index != 0 { // together, or somebody takes the server to obey an entry that it has not seen
+	if index != 0 { // under mu with agreed, or roles could report an entry as applied that the server has not seen
 		m.index.Store(index)
 	}
 	name, s := a.Group(m.id)
@@ -385,18 +390,18 @@ func (m *Member) learn(a Agreement, index uint64) {
 	m.node.LearnAt(m.clock(), s)
 	m.publish()
 	m.mu.Unlock()
-	m.beat() // at once: run may be resting after its claim
+	m.beat() // at once: run may be sleeping after its claim
 	wake(m.turn)
 	wake(m.due)
 	wake(m.vote)
 	wake(m.seats)
 }
 
-// run does what is due for this member.
+// run is the member's main loop.
 func (m *Member) run() {
 	t := time.NewTimer(0)
 	defer t.Stop()
-	again := fastTick     // when it tries again to join: members that come together have to wait for each other
+	again := fastTick     // backoff for joining: members that start together have to wait for each other
 	var due time.Duration // when t fires
 	for {
 		due = max(due, m.clock())
@@ -428,7 +433,7 @@ func (m *Member) run() {
 		m.publish()
 		behind := m.behind
 		lost := joined && !m.leaving && m.o.Patience != nil && !m.touched.IsZero() && time.Since(m.touched) > m.o.Patience()
-		next := tick // what is under way is looked at again soon
+		next := tick // work in progress is checked again soon
 		if joined && !claims && len(drops) == 0 && !behind && !lost && !m.cut {
 			next = m.quiet(now)
 		}
@@ -438,14 +443,14 @@ func (m *Member) run() {
 		if behind {
 			m.once("catching up", m.catchUp)
 		}
-		if lost { // the others may look for this member where it was before
+		if lost { // the others may still have this member's old address
 			m.once("return", func() { m.join(longTick) })
 		}
 		switch {
 		case !joined:
 			m.join(again)
 			again = min(2*again, longTick)
-			wake(m.due) // it has waited already
+			wake(m.due) // join has waited already
 		case claims:
 			m.claim(claim)
 		}
@@ -457,7 +462,7 @@ func (m *Member) run() {
 	}
 }
 
-// quiet is for how long run need not look if it is not told to. mu is held.
+// quiet returns how long run may sleep unless it is woken. mu is held.
 func (m *Member) quiet(now time.Duration) time.Duration {
 	most := restTick
 	if m.o.Patience != nil { // it renews the lease: see publish
@@ -470,7 +475,7 @@ func (m *Member) quiet(now time.Duration) time.Duration {
 	return min(quiet, most) + time.Millisecond // quiet may be Forever
 }
 
-// propose asks for a change in the background, once at a time.
+// propose submits a change in the background, at most one per action and member at a time.
 func (m *Member) propose(c *group.Change) {
 	if c == nil {
 		return
@@ -506,7 +511,7 @@ func (m *Member) once(name string, f func()) bool {
 	return true
 }
 
-// TellAgain has Options.Changed be called again, with the same state if there is no other.
+// TellAgain triggers another call of Options.Changed, even if the state has not changed.
 func (m *Member) TellAgain() {
 	m.mu.Lock()
 	m.again = true
@@ -514,7 +519,7 @@ func (m *Member) TellAgain() {
 	wake(m.turn)
 }
 
-// rest waits, unless the member is closed.
+// rest sleeps for d, or until the member is closed.
 func (m *Member) rest(d time.Duration) {
 	select {
 	case <-time.After(d):

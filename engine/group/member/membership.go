@@ -1,4 +1,4 @@
-// Membership: what a server has of its group, whatever its engine is: the member, and the lease.
+// Membership: a server's handle on its group, for any engine: the member and the lease.
 
 package member
 
@@ -12,7 +12,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group"
 )
 
-// Membership has neither as long as it is the zero value. Its methods may be called from any goroutine.
+// Membership holds a member and its lease; the zero value has neither. Its methods may be called from any goroutine.
 type Membership struct {
 	// The end of the lease, on the monotonic clock and on the wall clock: the former may stop while the host is suspended.
 	lease, day atomic.Int64
@@ -28,7 +28,7 @@ type Membership struct {
 	absent   Status        // why there is no member
 }
 
-// began is what the clock of leases counts from.
+// began is the epoch of the lease clock.
 var began = time.Now()
 
 // Wall converts a time of the monotonic clock to the host's wall clock as that is set now. The wall reading in t itself
@@ -51,7 +51,7 @@ func (s *Membership) Grant(until time.Time) {
 	s.lease.Store(int64(Clock(until)))
 }
 
-// Leased reports whether the lease lasts.
+// Leased reports whether the lease is valid.
 func (s *Membership) Leased() bool {
 	if system := s.system.Load(); system != nil {
 		return s.LeasedAt(Clock(time.Now()), (*system).Now().UnixNano()) || s.renewed()
@@ -63,7 +63,7 @@ func (s *Membership) Leased() bool {
 // confirm sets the end of the short lease. The member calls it before Server.Lease.
 func (s *Membership) confirm(until time.Time) { s.fresh.Store(int64(Clock(until))) }
 
-// Fresh reports whether the short lease lasts. Under synchronous replication replies wait while it does not.
+// Fresh reports whether the short lease is valid. Under synchronous replication replies wait while it is not.
 func (s *Membership) Fresh() bool { return int64(Clock(time.Now())) < s.fresh.Load() }
 
 // Hold records that a reply waits until the replicas have an offset.
@@ -72,7 +72,8 @@ func (s *Membership) Hold(offset uint64) { s.held.Store(offset) }
 // Holds reports whether the last such reply is still waiting, when the replicas have everything up to safe.
 func (s *Membership) Holds(safe uint64) bool { return s.held.Load() > safe }
 
-// RenewBy has Leased ask for how long the lease lasts whenever it is over by what it knows; nil: nobody is asked.
+// RenewBy sets a function that Leased calls for the remaining lease time whenever the known lease has expired; nil
+// removes it.
 func (s *Membership) RenewBy(ask func() time.Duration) {
 	if ask == nil {
 		s.renewal.Store(nil)
@@ -95,15 +96,15 @@ func (s *Membership) renewed() bool {
 	return true
 }
 
-// LeasedAt is Leased for who has read both clocks already: that of leases, and the time of day in Unix ns.
+// LeasedAt is Leased for callers that have already read both clocks: the lease clock, and the wall clock in Unix ns.
 func (s *Membership) LeasedAt(now time.Duration, day int64) bool {
 	return int64(now) < s.lease.Load() && day < s.day.Load()
 }
 
-// Clock is a time on the clock of leases.
+// Clock converts a time to the lease clock.
 func Clock(t time.Time) time.Duration { return t.Sub(began) }
 
-// Open opens a member and enters it.
+// Open opens a member and passes it to Enter.
 func (s *Membership) Open(o Options) error {
 	if _, real := o.System.(engine.OS); o.System != nil && !real { // Leased then reads the clocks only once
 		s.system.Store(&o.System)
@@ -118,21 +119,21 @@ func (s *Membership) Open(o Options) error {
 	return err
 }
 
-// Enter takes note of the member.
+// Enter sets the member.
 func (s *Membership) Enter(m *Member) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.member = m
 }
 
-// Present is the member, nil while there is none.
+// Present returns the member, nil while there is none.
 func (s *Membership) Present() *Member {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.member
 }
 
-// State is what the member knows to be agreed, nothing without one.
+// State returns the member's committed state, or an empty one if there is no member.
 func (s *Membership) State() *group.State {
 	if m := s.Present(); m != nil {
 		return m.State()
@@ -140,7 +141,7 @@ func (s *Membership) State() *group.State {
 	return &group.State{}
 }
 
-// Heirs counts the replicas that could take over.
+// Heirs counts the in-sync replicas.
 func (s *Membership) Heirs() (n int) {
 	for _, o := range s.State().Members {
 		if o.InStep {
@@ -150,7 +151,7 @@ func (s *Membership) Heirs() (n int) {
 	return n
 }
 
-// Take forgets the member, which the caller closes; nil: there is none.
+// Take removes and returns the member, which the caller closes; nil if there is none.
 func (s *Membership) Take() *Member {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -159,7 +160,7 @@ func (s *Membership) Take() *Member {
 	return m
 }
 
-// Leave ends the membership with the process, or before.
+// Leave closes the member, at process exit or earlier.
 func (s *Membership) Leave() {
 	s.mu.Lock()
 	s.closed = true

@@ -1,4 +1,5 @@
-// Where members were met last. That may be elsewhere than the group knows: if more than half of it has come to other addresses at once, they have to find each other before they can agree on them.
+// The addresses at which members were last seen. They may differ from the committed ones: if a majority changes
+// addresses at once, its members must find each other before they can commit the new ones.
 
 package member
 
@@ -9,13 +10,13 @@ import (
 	"sync"
 )
 
-// met has the control ports by the ids of members.
+// met maps member ids to control addresses.
 type met struct {
 	mu sync.Mutex // guards at
 	at map[string]string
 }
 
-// note takes one in, of a member that was there just now.
+// note records the address at which a member has just been seen.
 func (p *met) note(id, address string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -25,7 +26,7 @@ func (p *met) note(id, address string) {
 	p.at[id] = address
 }
 
-// hear takes in what another member has met, where this one has met nobody.
+// hear adopts another member's addresses for the members that this one has none for.
 func (p *met) hear(others map[string]string) {
 	for id, address := range others {
 		if p.find(id, "") == "" {
@@ -34,7 +35,7 @@ func (p *met) hear(others map[string]string) {
 	}
 }
 
-// find is where a member was met, or where it should be.
+// find returns where a member was last seen, or else should.
 func (p *met) find(id, should string) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -44,7 +45,7 @@ func (p *met) find(id, should string) string {
 	return should
 }
 
-// miss takes note that a member is not there any more.
+// miss forgets an address at which a member is no longer reachable.
 func (p *met) miss(id, address string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -53,14 +54,15 @@ func (p *met) miss(id, address string) {
 	}
 }
 
-// all is what others are told while nobody leads: each may have met somebody whom the others look for.
+// all returns a copy to share while there is no Raft leader: any member may have seen one that the others are looking
+// for.
 func (p *met) all() map[string]string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return maps.Clone(p.at)
 }
 
-// welcomes takes note of who has connected: its host is that of the connection, and it says its control port.
+// welcomes records the sender of a greeting: the connection's remote host, with the control port from the greeting.
 func (p *met) welcomes(conn net.Conn, g *greeting) {
 	if host, _, err := net.SplitHostPort(conn.RemoteAddr().String()); err == nil && g.From != "" && g.Door != 0 {
 		p.note(g.From, net.JoinHostPort(host, strconv.Itoa(g.Door)))

@@ -1,4 +1,4 @@
-// pool: connections that are kept for the next request, since a TLS handshake costs more than that.
+// pool: idle connections kept for reuse, since a TLS handshake costs more than a request.
 
 package member
 
@@ -9,11 +9,11 @@ import (
 	"time"
 )
 
-// pool has idle connections by whom they lead to. Its zero value is empty.
+// pool holds idle connections by destination. Its zero value is empty.
 type pool[C io.Closer] struct {
 	mu    sync.Mutex // guards what follows
 	idle  map[string][]spare[C]
-	sweep bool // there will be a look at them
+	sweep bool // closeIdle is scheduled
 }
 
 type spare[C io.Closer] struct {
@@ -21,10 +21,10 @@ type spare[C io.Closer] struct {
 	used time.Time
 }
 
-// keepIdle is after how long a connection is closed that nobody has used.
+// keepIdle is the idle timeout of a connection.
 const keepIdle = 10 * time.Second
 
-// take gives the connection used last, so that those too many stay idle; false: there is none.
+// take returns the most recently used connection, so that surplus ones time out; false if there is none.
 func (p *pool[C]) take(to string) (conn C, has bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -51,7 +51,7 @@ func (p *pool[C]) giveBack(to string, conn C) {
 	}
 }
 
-// closeIdle closes what has been idle for long: a member that does not lead any more needs none of its connections.
+// closeIdle closes the connections that have timed out: a former leader needs none of its connections.
 func (p *pool[C]) closeIdle() {
 	var old []spare[C]
 	p.mu.Lock()
@@ -65,7 +65,7 @@ func (p *pool[C]) closeIdle() {
 			delete(p.idle, to)
 		}
 	}
-	if p.sweep = len(p.idle) > 0; p.sweep { // otherwise the next that is given back sees to it
+	if p.sweep = len(p.idle) > 0; p.sweep { // otherwise the next giveBack schedules it
 		time.AfterFunc(keepIdle, p.closeIdle)
 	}
 	p.mu.Unlock()

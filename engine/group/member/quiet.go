@@ -1,4 +1,4 @@
-// quiet: the consensus' own log, of which users need little.
+// quiet: the Raft library's logger, whose output is of little use to operators.
 
 package member
 
@@ -9,7 +9,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// quiet hands on as Debug what raft says, over and over, of members that do not answer. What matters of that the member says itself.
+// quiet logs Raft's repeated messages about unresponsive members at the debug level. The member itself logs what
+// matters.
 type quiet struct{ hclog.Logger }
 
 func (q quiet) Info(text string, args ...any)  { q.Debug(text, args...) }

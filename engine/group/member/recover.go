@@ -64,7 +64,7 @@ func (m *Member) supersede(generation, control string) {
 	}
 }
 
-// replace closes the member, and opens one with the options that change leaves, unless it returns false.
+// replace closes the member and opens a new one with the options as modified by change, unless that returns false.
 func (s *Membership) replace(change func(old *Member, o *Options) (reopen bool, err error)) error {
 	s.mu.Lock()
 	m, done := s.member, make(chan struct{})
@@ -150,7 +150,7 @@ func (s *Membership) TakeOver() error {
 	return m.Force()
 }
 
-// primaryResponds reports whether any other member of the Raft log says that it is the primary.
+// primaryResponds reports whether any other member of the Raft log claims to be the primary.
 func (m *Member) primaryResponds() (responds bool) {
 	others := m.Others()
 	replies := make(chan bool, len(others))

@@ -8,7 +8,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group"
 )
 
-// roles has the server do what the group has decided, one thing after the other.
+// roles is the goroutine that applies committed role changes to the server, in order.
 func (m *Member) roles() {
 	var seen Agreement
 	role := ""
@@ -48,7 +48,7 @@ func (m *Member) roles() {
 	}
 }
 
-// obeys takes note of how far the server is, for those that wait for it.
+// obeys records the index that the server has applied, and wakes the waiters.
 func (m *Member) obeys(index uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -58,14 +58,14 @@ func (m *Member) obeys(index uint64) {
 	}
 }
 
-// joined tells whether the others know of this process.
+// joined reports whether the group knows this process.
 func (m *Member) joined() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.node.Joined()
 }
 
-// take is one change of the server's role.
+// take changes the server's role.
 func (m *Member) take(p *group.Member, leads bool) {
 	if leads {
 		m.log.Info("This server is the primary of its group", "group", m.o.Group)

@@ -1,4 +1,4 @@
-// What the settings say of a member. They are the same for all engines.
+// Member options from the settings, which are the same for all engines.
 
 package member
 
@@ -15,12 +15,13 @@ import (
 	"github.com/cachesrv/cachesrv/engine/certs"
 )
 
-// ErrNoPort says that a member cannot be reached.
+// ErrNoPort reports that a member has no TCP port at which it could be reached.
 var ErrNoPort = errors.New("a member of a group needs a TCP port")
 
 var errNoSecret = errors.New("bind admits other hosts, so the members need group-secret, or a certificate and its CA, to authenticate each other")
 
-// FromSettings makes the options of a member whose clients come to a port; what is about the server the caller adds. files are the certificates that the server has, if any.
+// FromSettings returns the options of a member with the given client port; the caller adds those that concern the
+// server. files are the server's certificates, if any.
 func FromSettings(s *config.Settings, port int, files certs.Files, log hclog.Logger) (*Options, error) {
 	if port <= 0 {
 		return nil, ErrNoPort
@@ -41,7 +42,7 @@ func FromSettings(s *config.Settings, port int, files certs.Files, log hclog.Log
 	return o, err
 }
 
-// KeysOf makes keys of certificates or a secret. On a machine of its own a group needs neither.
+// KeysOf makes keys from certificates or a secret. A group that listens only on loopback needs neither.
 func (o *Options) KeysOf(secret string, files certs.Files) (*Keys, error) {
 	switch byCertificate, err := o.authentication(secret, false, files); {
 	case err != nil:

@@ -1,4 +1,4 @@
-// Silences: members that the leader of the consensus does not reach, and since when.
+// Failure detection: the members that the Raft leader cannot reach, and since when.
 
 package member
 
@@ -8,14 +8,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// silences belong to the goroutine that arranges who votes.
+// silences tracks unresponsive members. The arrange goroutine owns it.
 type silences struct {
-	since  map[string]time.Time // by member: when it was last heard of
-	leader string               // whom this member followed before it began to lead; "": nobody
-	heard  time.Time            // when it last heard of that one
+	since  map[string]time.Time // by member: the last contact
+	leader string               // the leader that this member followed before its own election; "": none
+	heard  time.Time            // the last contact with that leader
 }
 
-// follow takes note of a leader while this member does not lead.
+// follow records the leader while this member is a follower.
 func (s *silences) follow(leader string, heard time.Time) {
 	s.since = nil
 	if leader != "" {
@@ -23,7 +23,7 @@ func (s *silences) follow(leader string, heard time.Time) {
 	}
 }
 
-// begin takes note of a member that does not answer. Who led before has been silent since before the election.
+// begin records an unresponsive member. The previous leader has been silent since before the election.
 func (s *silences) begin(id string, heard time.Time) {
 	if _, known := s.since[id]; known {
 		return
@@ -37,12 +37,13 @@ func (s *silences) begin(id string, heard time.Time) {
 	s.since[id] = heard
 }
 
-// over gives those that have been silent for longer than others have patience, once. answered is when a member has last done that.
+// over returns, once each, the members whose silence has exceeded the timeout. answered returns when a member last
+// responded.
 func (s *silences) over(patience time.Duration, answered func(id string) time.Time) (ids []string) {
 	for id, heard := range s.since {
 		if answered(id).After(heard) {
 			delete(s.since, id)
-		} else if time.Since(heard) >= patience*5/4 { // it may think that it has heard of the leader a bit later
+		} else if time.Since(heard) >= patience*5/4 { // the member may date its last contact with the leader slightly later
 			delete(s.since, id)
 			ids = append(ids, id)
 		}
@@ -50,7 +51,8 @@ func (s *silences) over(patience time.Duration, answered func(id string) time.Ti
 	return ids
 }
 
-// tellSilent has the others know of them. Of a member that stands still raft says only every few seconds that it does not answer, so this is looked at in between too.
+// tellSilent proposes marking those members as unresponsive. Raft reports failed heartbeats to a paused member only
+// every few seconds, so this is also called periodically.
 func (m *Member) tellSilent(s *silences) {
 	if m.o.Patience == nil || !m.consensus.leads() {
 		return

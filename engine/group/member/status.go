@@ -1,4 +1,4 @@
-// Status: whether a member does its part, and if not, why not and what helps.
+// Status: whether a member is healthy and, if not, the cause and the remedy.
 
 package member
 
@@ -54,7 +54,7 @@ func (m *Member) quorumLost(patience time.Duration) bool {
 	return !m.InTouch() && time.Since(m.Touched()) > patience && m.clock() > patience
 }
 
-// Status returns the member's.
+// Status returns the member's status.
 func (m *Member) Status() Status {
 	s := m.status()
 	s.Reason = strings.Join(strings.Fields(s.Reason), " ") // errors quoted in it may have several lines
@@ -107,10 +107,10 @@ func (m *Member) status() Status {
 }
 
 // logStatus logs once why the member is not ready when that has lasted for a while, and when it is ready again. Being
-// ready for a single look, as a primary with a flickering lease is, does not count.
+// ready for a single check, as a primary with a flapping lease is, does not count.
 func (m *Member) logStatus() {
 	var last, logged Status
-	ready := time.Now() // when it last was
+	ready := time.Now() // when it was last ready
 	for m.rest(restTick); !m.closing(); m.rest(restTick) {
 		s := m.Status()
 		steady := s.Code == last.Code
@@ -129,7 +129,7 @@ func (m *Member) logStatus() {
 	}
 }
 
-// Status returns the member's, or why there is none.
+// Status returns the member's status, or why there is no member.
 func (s *Membership) Status() Status {
 	s.mu.Lock()
 	m, absent := s.member, s.absent

@@ -1,4 +1,4 @@
-// An orderly stop: the member is not promoted meanwhile, and a primary leaves word of the data that it takes along.
+// An orderly stop: the member is not promoted meanwhile, and a primary notifies the others of its final position.
 
 package member
 

@@ -1,4 +1,4 @@
-// Streams: connections between members that carry what their servers have to say to each other.
+// Streams: connections between members that carry server-to-server traffic.
 
 package member
 
@@ -12,7 +12,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group"
 )
 
-// Stream connects to another member, whose Options.Stream gets the other end and what it is for.
+// Stream connects to another member, whose Options.Stream receives the other end and its purpose, what.
 func (m *Member) Stream(id, what string, patience time.Duration) (net.Conn, error) {
 	_, s := m.Agreed().Group(id)
 	o := s.Find(id)
@@ -23,7 +23,7 @@ func (m *Member) Stream(id, what string, patience time.Duration) (net.Conn, erro
 	return conn, err
 }
 
-// hand gives a stream to the server.
+// hand passes a stream to the server.
 func (d *door) hand(raw net.Conn, conn *tls.Conn, what string) {
 	if d.m.o.Stream == nil {
 		d.end(raw)
@@ -32,7 +32,7 @@ func (d *door) hand(raw net.Conn, conn *tls.Conn, what string) {
 	d.m.o.Stream(what, letGo{conn, func() { d.end(raw) }})
 }
 
-// CloseWrite says that nothing more comes from this side.
+// CloseWrite shuts down the sending side of the connection.
 func (c letGo) CloseWrite() error {
 	if half, is := c.Conn.(*tls.Conn); is {
 		return half.CloseWrite()
@@ -40,16 +40,16 @@ func (c letGo) CloseWrite() error {
 	return errors.ErrUnsupported
 }
 
-// Leads tells whether this member leads the consensus.
+// Leads reports whether this member is the Raft leader.
 func (m *Member) Leads() bool { return m.consensus.leads() }
 
-// Leader is the id of the member that leads it, "" if nobody is known to.
+// Leader returns the id of the Raft leader, "" if none is known.
 func (m *Member) Leader() string {
 	_, id := m.consensus.raft.LeaderWithID()
 	return string(id)
 }
 
-// Forget has the others go on without a member for good.
+// Forget removes a member from the group permanently.
 func (m *Member) Forget(id string) error {
 	return m.Propose(&group.Change{Action: group.Forget, ID: id}, false)
 }

@@ -1,4 +1,4 @@
-// transport: raft's requests to other members, and theirs to this one.
+// transport: Raft RPCs to and from other members.
 
 package member
 
@@ -16,19 +16,20 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// transport carries a request as a byte that says which one it is, and the request itself; back come the text of an error, "" if there is none, and the reply. All but the byte is MessagePack. A raft.NetworkTransport
-// says the same, so either kind understands the other. But that has buffers of half a megabyte for each member, and cannot do with one connection to it.
+// transport sends a request as a type byte and a body. The response is an error text ("" on success) and a body.
+// Everything but the type byte is MessagePack. This is wire-compatible with raft.NetworkTransport, which however has
+// half a megabyte of buffers per member, and needs more than one connection to each.
 type transport struct {
 	dial  func(to raft.ServerAddress, patience time.Duration) (net.Conn, error)
 	local func() raft.ServerAddress
 	quit  <-chan struct{}
-	asked chan raft.RPC                  // requests for raft
-	signs atomic.Pointer[func(raft.RPC)] // takes signs of life, which must not wait behind requests that wait for the disk
+	asked chan raft.RPC                  // incoming requests for Raft
+	signs atomic.Pointer[func(raft.RPC)] // handles heartbeats, which must not queue behind requests that wait for the disk
 	led   led
 	lines pool[*line]
 }
 
-// line is a connection that carries requests one way.
+// line is a connection that carries requests in one direction.
 type line struct {
 	net.Conn
 	r   *bufio.Reader
@@ -42,7 +43,7 @@ const (
 	snapshotPiece     = 256 << 10    // bytes
 )
 
-// The requests, by their first byte.
+// The request types, sent as the first byte.
 const (
 	appendEntries byte = iota
 	requestVote
@@ -51,7 +52,7 @@ const (
 	requestPreVote
 )
 
-// messagePack writes times as members have always done.
+// messagePack encodes times in the format of earlier releases.
 var messagePack = func() *codec.MsgpackHandle {
 	h := &codec.MsgpackHandle{}
 	h.TimeNotBuiltin = true
@@ -68,7 +69,8 @@ func newLine(conn net.Conn) *line {
 	return l
 }
 
-// call asks a member. An idle connection may have ended with the process that was there: that says nothing of the one that is there now. Raft's requests may come twice.
+// call sends an RPC to a member. It retries if an idle connection fails, since that may have led to an earlier process.
+// Raft tolerates duplicate requests.
 func (t *transport) call(to raft.ServerAddress, kind byte, request, reply any) error {
 	for {
 		l, idle := t.lines.take(string(to))
@@ -92,9 +94,10 @@ func (t *transport) call(to raft.ServerAddress, kind byte, request, reply any) e
 	}
 }
 
-// call asks for something; data follows the request, if there is any. After an err the connection is of no use.
+// call sends a request, followed by data if that is not nil, and reads the reply. After a non-nil err the connection is
+// unusable.
 func (l *line) call(kind byte, request, reply any, data io.Reader) (refusal, err error) {
-	_ = l.w.WriteByte(kind) // Flush gives its error
+	_ = l.w.WriteByte(kind) // Flush returns its error
 	if err := l.out.Encode(request); err != nil {
 		return nil, err
 	}
@@ -119,7 +122,7 @@ func (l *line) call(kind byte, request, reply any, data io.Reader) (refusal, err
 	return refusal, nil
 }
 
-// serve answers the requests of a connection until it ends.
+// serve handles the requests on a connection until it closes.
 func (t *transport) serve(conn net.Conn) error {
 	for l := newLine(conn); ; {
 		if err := t.answer(l); err != nil {
@@ -186,12 +189,12 @@ func (t *transport) answer(l *line) error {
 	}
 }
 
-// isSign tells whether a request is a sign of life, and nothing else.
+// isSign reports whether a request is a pure heartbeat.
 func isSign(q *raft.AppendEntriesRequest) bool {
 	return q.PrevLogEntry == 0 && q.PrevLogTerm == 0 && q.LeaderCommitIndex == 0 && len(q.Entries) == 0
 }
 
-// What raft.Transport asks for:
+// The methods of raft.Transport:
 
 func (t *transport) Consumer() <-chan raft.RPC                                { return t.asked }
 func (t *transport) LocalAddr() raft.ServerAddress                            { return t.local() }
@@ -199,7 +202,8 @@ func (t *transport) EncodePeer(_ raft.ServerID, at raft.ServerAddress) []byte { 
 func (t *transport) DecodePeer(at []byte) raft.ServerAddress                  { return raft.ServerAddress(at) }
 func (t *transport) SetHeartbeatHandler(take func(raft.RPC))                  { t.signs.Store(&take) }
 
-// AppendEntriesPipeline declines: entries are rare, and those that come while others are on their way go together.
+// AppendEntriesPipeline is not supported: entries are rare, and those that arrive while others are in flight are
+// batched.
 func (t *transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
 	return nil, raft.ErrPipelineReplicationNotSupported
 }
@@ -220,7 +224,7 @@ func (t *transport) TimeoutNow(_ raft.ServerID, to raft.ServerAddress, q *raft.T
 	return t.call(to, timeoutNow, q, r)
 }
 
-// InstallSnapshot has a connection of its own, since the other side may not have read all of a snapshot that it refuses.
+// InstallSnapshot uses a dedicated connection, since the peer may not have read all of a snapshot that it rejects.
 func (t *transport) InstallSnapshot(_ raft.ServerID, to raft.ServerAddress, q *raft.InstallSnapshotRequest, r *raft.InstallSnapshotResponse, data io.Reader) error {
 	conn, err := t.dial(to, transportPatience)
 	if err != nil {

@@ -1,4 +1,4 @@
-// Voters: who of the members decides, and who leads them.
+// Voters: reconciling the Raft configuration, and transferring leadership.
 
 package member
 
@@ -13,15 +13,16 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group"
 )
 
-// step is one change of who takes part in the consensus, in raft's words.
+// step is one Raft configuration change.
 type step struct {
 	what raft.ConfigurationChangeCommand
 	id   raft.ServerID
 	at   raft.ServerAddress
 }
 
-// nextStep brings the servers that raft knows nearer to the members that there are, and to the voters among them; false: they are the same. Whoever is to vote does so before another one
-// stops, so there are always enough. self leads, and is not its own business: see retire.
+// nextStep returns the next change that brings the Raft configuration closer to the desired members and voters; false
+// if they match. New voters are added before old ones are demoted, so there are always enough. self is the leader, and
+// is never demoted or removed here: see retire.
 func nextStep(servers []raft.Server, members []group.Member, voters []string, self string) (step, bool) {
 	known := map[raft.ServerID]raft.Server{}
 	for _, s := range servers {
@@ -53,7 +54,8 @@ func nextStep(servers []raft.Server, members []group.Member, voters []string, se
 	return step{}, false
 }
 
-// affordable gives s, or what has to be done before it, so that those that answer stay more than half of those that vote: before the vote of one that answers goes, that of a silent one does.
+// affordable returns s, or the step that must precede it to keep a quorum of responsive voters: an unresponsive voter
+// is demoted before a responsive one.
 func affordable(s step, now []string, answers func(id string) bool) step {
 	id := string(s.id)
 	if s.what == raft.AddVoter || s.what == raft.AddNonvoter || !slices.Contains(now, id) || !answers(id) {
@@ -75,7 +77,7 @@ func affordable(s step, now []string, answers func(id string) bool) step {
 	return s
 }
 
-// plan is what arrange has found: who is to vote, and the next step to that, if there is one, from the configuration at an index.
+// plan holds the desired voters and the next step towards them, if any, from the configuration at an index.
 type plan struct {
 	voters []string
 	next   step
@@ -103,9 +105,9 @@ func (c *consensus) plan(a Agreement) (p plan, err error) {
 	answers := sync.OnceValue(func() func(string) bool { return c.answers(members, servers) })
 	p.voters = group.Voters(members, first, now, down)
 	p.next, p.more = nextStep(servers, members, p.voters, c.m.id)
-	for p.more && p.next.what == raft.AddVoter && !slices.Contains(now, string(p.next.id)) && !c.heard(string(p.next.id)) && !answers()(string(p.next.id)) { // it would count, and could stop all others
+	for p.more && p.next.what == raft.AddVoter && !slices.Contains(now, string(p.next.id)) && !c.heard(string(p.next.id)) && !answers()(string(p.next.id)) { // an unresponsive voter could cost the quorum
 		id := string(p.next.id)
-		if slices.Contains(down, id) { // there is nobody else
+		if slices.Contains(down, id) { // there is no alternative
 			p.voters = slices.DeleteFunc(p.voters, func(o string) bool { return o == id })
 		} else {
 			down = append(down, id)
@@ -119,13 +121,14 @@ func (c *consensus) plan(a Agreement) (p plan, err error) {
 	return p, nil
 }
 
-// arrange has raft know the members, and who of them votes. It takes one step, if there is one, and tells so.
+// arrange reconciles the Raft configuration with the members and desired voters. It takes at most one step, and reports
+// whether it did.
 func (c *consensus) arrange(a Agreement) (voters []string, stepped bool, err error) {
 	p, err := c.plan(a)
 	if err != nil || !p.more {
 		return p.voters, false, err
 	}
-	// Who has just begun to lead may not have read the whole log yet, and would take members that joined later for strangers.
+	// A new leader may not have applied the whole log yet, and would remove members that joined later.
 	begin := time.Now()
 	if err := c.await(c.raft.Barrier(2 * patience)); err != nil {
 		return p.voters, false, err
@@ -149,7 +152,8 @@ func (c *consensus) arrange(a Agreement) (voters []string, stepped bool, err err
 	return p.voters, true, c.await(change)
 }
 
-// rollCall returns when all that vote have answered what was sent after a time, or count as silent. One that has just been lost would else be counted on when the vote of another one goes, and too few might be left.
+// rollCall returns when every voter has acknowledged a request sent after since, or counts as unresponsive. Otherwise a
+// voter that has just failed would be counted on when another is demoted, which could cost the quorum.
 func (c *consensus) rollCall(since time.Time) {
 	for _, s := range c.servers() {
 		for s.Suffrage == raft.Voter && string(s.ID) != c.m.id && c.heard(string(s.ID)) && c.wire.confirmed(s.ID).Before(since) && !c.m.closing() {
@@ -158,12 +162,12 @@ func (c *consensus) rollCall(since time.Time) {
 	}
 }
 
-// heard tells whether a member has answered this one, which leads, just now.
+// heard reports whether a member has recently responded to this leader.
 func (c *consensus) heard(id string) bool {
 	return id == c.m.id || time.Since(c.wire.confirmed(raft.ServerID(id))) < 2*raftTimeout
 }
 
-// byAnswer puts members that do not answer behind the others: of two that are worth the same, the first one votes.
+// byAnswer sorts unresponsive members last: of two equal candidates, the first becomes a voter.
 func (c *consensus) byAnswer(members []group.Member) (list []group.Member) {
 	var silent []group.Member
 	for _, m := range members {
@@ -176,8 +180,9 @@ func (c *consensus) byAnswer(members []group.Member) (list []group.Member) {
 	return append(list, silent...)
 }
 
-// answers asks members that this one has not heard, all at once, and tells then whether a certain one answers. One that has had the log from this leader for a while would have been heard: it is not asked, or nobody could leave a cluster
-// quickly while a host is away.
+// answers probes, in parallel, the members that have not responded recently, and returns a function that reports
+// whether a member responds. One that this leader has been replicating to for a while would have responded, and is not
+// probed: otherwise leaving a cluster would be slow while a host is down.
 func (c *consensus) answers(members []group.Member, servers []raft.Server) func(id string) bool {
 	replies := map[string]chan bool{}
 	for _, o := range members {
@@ -198,12 +203,12 @@ func (c *consensus) answers(members []group.Member, servers []raft.Server) func(
 			return c.heard(id)
 		}
 		yes := <-reply
-		reply <- yes // for who asks again
+		reply <- yes // for the next call
 		return yes
 	}
 }
 
-// accompanied tells whether there is somebody who can decide beside this member.
+// accompanied reports whether this member is in contact with another one that can commit entries.
 func (c *consensus) accompanied() bool {
 	if !c.leads() {
 		return c.inTouch()
@@ -211,7 +216,8 @@ func (c *consensus) accompanied() bool {
 	return slices.ContainsFunc(c.servers(), func(s raft.Server) bool { return string(s.ID) != c.m.id && c.heard(string(s.ID)) })
 }
 
-// keepsUp tells whether a member soon has all that is certain now. One that cannot write it down, since its disk is full, would never be ready to lead, and nothing is decided while it is waited for.
+// keepsUp reports whether a member soon has every entry that is committed now. One whose disk is full would never be
+// ready to lead, and nothing is committed while a leadership transfer waits for it.
 func (c *consensus) keepsUp(m *group.Member) bool {
 	conn, _ := c.m.reach(m)
 	if conn == nil {
@@ -227,8 +233,9 @@ func (c *consensus) keepsUp(m *group.Member) bool {
 	return false
 }
 
-// retire hands the lead to another voter if this member does not belong to them any more, or has data: should its machine fail, the others can decide at once about the primary, or the replica that this one
-// has to do without. Arbiters come first, and a replica is better than a primary.
+// retire transfers leadership to another voter if this member should no longer vote, or holds data. If this member's
+// machine then fails, the others can at once promote a replica or drop this one, without a Raft election. Arbiters are
+// preferred, then replicas, then primaries.
 func (c *consensus) retire(a Agreement, voters []string) {
 	rank := func(m *group.Member) int {
 		_, s := a.Group(m.ID)
@@ -240,7 +247,7 @@ func (c *consensus) retire(a Agreement, voters []string) {
 		}
 		return 2
 	}
-	own := 3 // anybody is better
+	own := 3 // any voter is better
 	var others []*group.Member
 	members := a.Members()
 	for _, m := range members {
@@ -270,10 +277,10 @@ func (c *consensus) retire(a Agreement, voters []string) {
 	}
 }
 
-// votes tells whether the others count on this member's vote, as far as it knows.
+// votes reports whether this member is a voter in its latest Raft configuration.
 func (c *consensus) votes() bool { return voter(c.servers(), c.m.id) }
 
-// dismissed tells whether this member leads, and another one's vote does not count any more.
+// dismissed reports whether this member is the Raft leader and another member is no longer a voter.
 func (c *consensus) dismissed(id string) bool { return c.leads() && !voter(c.servers(), id) }
 
 func voter(all []raft.Server, id string) bool {

@@ -1,4 +1,4 @@
-// A watchdog for the log of the consensus, whose disk may hang.
+// A watchdog for the Raft log, whose disk may hang.
 
 package member
 
@@ -16,8 +16,9 @@ import (
 // mostHang is how long a write to the log may take.
 const mostHang = 5 * time.Second
 
-// watched is a log that gives up writes which do not return. A leader of the consensus that waits for its disk would keep its place for ever, since its signs of life go on, and the
-// group could decide nothing. By the error it becomes a follower, and another member leads.
+// watched is a log whose writes time out. A Raft leader that is blocked on its disk keeps sending heartbeats, so it
+// would stay the leader forever while the group commits nothing. The error makes it step down, and another member is
+// elected.
 type watched struct {
 	raft.LogStore
 	most  time.Duration
@@ -29,12 +30,13 @@ var errHangs = errors.New("the disk does not respond")
 
 func (w *watched) StoreLog(entry *raft.Log) error { return w.StoreLogs([]*raft.Log{entry}) }
 
-// StoreLogs is called by one goroutine at a time. What was given up and is written later is removed again: nobody counts on it.
+// StoreLogs is called by one goroutine at a time. Entries whose write completes after the timeout are deleted again,
+// since they were never acknowledged.
 func (w *watched) StoreLogs(entries []*raft.Log) error {
 	if w.hangs.Load() {
 		return errHangs
 	}
-	var settled atomic.Bool // by who comes first: the disk, or the end of patience
+	var settled atomic.Bool // set by whichever comes first: the write or the timeout
 	done := make(chan error, 1)
 	engine.Go("log of the group", w.log, func() {
 		err := w.LogStore.StoreLogs(entries)

@@ -1,4 +1,4 @@
-// wire: raft's transport between members.
+// wire: the Raft transport between members.
 
 package member
 
@@ -14,16 +14,17 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// wire is the transport over control ports, which cares for members that were silent for long. Raft would leave those without the log for up to ten seconds after they are back, and so long they take no part in anything. Here a
-// request that has failed does not come back until the member answers signs of life.
+// wire is the transport over control ports. It avoids Raft's backoff, which would leave a member without new entries
+// for up to ten seconds after a long outage: a failed request does not return until the member responds to heartbeats
+// again.
 type wire struct {
 	*transport
 	m    *Member
-	raft atomic.Pointer[raft.Raft] // whose it is
+	raft atomic.Pointer[raft.Raft] // the instance that uses this transport
 
 	mu    sync.Mutex // guards what follows
 	back  map[raft.ServerID]chan struct{}
-	acked map[raft.ServerID]time.Time // when the last request was sent that a member has acknowledged
+	acked map[raft.ServerID]time.Time // by member: the send time of the last acknowledged request
 }
 
 func newWire(m *Member) *wire {
@@ -48,12 +49,13 @@ func newWire(m *Member) *wire {
 	return &wire{transport: newTransport(dial, self, m.quit), m: m, back: map[raft.ServerID]chan struct{}{}, acked: map[raft.ServerID]time.Time{}}
 }
 
-// slow tells whether somebody was there who did not answer in time. On a busy machine that may be the member all the same: if its place were forgotten, both might look for each other for long.
+// slow reports whether a peer accepted the connection but did not respond in time. On a busy machine it may still be
+// the right member, and forgetting its address could keep the two apart for a long time.
 func slow(w *welcome, err error) bool {
 	return w != nil && w.ID == "" && errors.Is(err, os.ErrDeadlineExceeded)
 }
 
-// confirmed is a time at which a member has certainly taken this one for the leader.
+// confirmed returns a time at which a member certainly accepted this one as the leader.
 func (w *wire) confirmed(id raft.ServerID) time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -86,7 +88,7 @@ func (w *wire) AppendEntries(id raft.ServerID, at raft.ServerAddress, q *raft.Ap
 	return err
 }
 
-// await waits for a sign of life, as long as this member has reason to.
+// await waits until a member responds to a heartbeat, as long as this one is the leader and that one is in the group.
 func (w *wire) await(id raft.ServerID) {
 	w.mu.Lock()
 	c := w.back[id]
