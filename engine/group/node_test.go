@@ -1,4 +1,4 @@
-// Tests of Node: groups in a network that delays and loses messages, whose members are paused, cut off and killed.
+// Tests of Node: groups in a network that delays and loses messages, whose members are paused, partitioned and killed.
 
 package group
 
@@ -11,12 +11,13 @@ import (
 	"github.com/cachesrv/cachesrv/core/racing"
 )
 
-// world is a group in simulated time. The consensus is a log that all see the same of, each as late as it likes.
+// world is a group in simulated time. Raft is modelled as one shared log that each member applies with an arbitrary
+// delay.
 type world struct {
 	t       *testing.T
 	r       *rand.Rand
 	now     time.Duration
-	log     []*State // behind each change
+	log     []*State // the state after each change
 	members []*process
 	mail    []letter
 	leader  *Election
@@ -32,19 +33,19 @@ type process struct {
 	boot    int
 	offset  time.Duration
 	rate    float64
-	seen    int // of the log
+	seen    int // position in the log
 	dead    bool
 	paused  bool
-	cut     bool // from all others
-	deaf    bool // cut one way
+	cut     bool // partitioned from all others
+	deaf    bool // partitioned in one direction
 	arbiter bool
-	last    time.Duration // its last beacon
+	last    time.Duration // its last heartbeat
 }
 
-// letter runs when it arrives. Those to a paused process wait for it.
+// letter is a message that runs on arrival. Messages to a paused process are queued.
 type letter struct {
 	at       time.Duration
-	from, to *process // nil: the consensus
+	from, to *process // nil: the Raft log
 	read     func()
 }
 
@@ -52,7 +53,7 @@ func (w *world) clock(p *process) time.Duration {
 	return p.offset + time.Duration(float64(w.now)*p.rate)
 }
 
-// send puts a letter into the network, which may lose it, or bring it twice.
+// send puts a message into the network, which may lose or duplicate it.
 func (w *world) send(from, to *process, read func()) {
 	for copies := 1; copies > 0; copies-- {
 		delay := time.Duration(w.r.IntN(20)) * time.Millisecond
@@ -80,7 +81,7 @@ func (w *world) deliver() {
 	}
 }
 
-// propose asks for a change.
+// propose submits a change.
 func (w *world) propose(from *process, c *Change) {
 	if c != nil {
 		w.send(from, nil, func() { w.commit(c) })
@@ -111,7 +112,7 @@ func (w *world) start(p *process) {
 	p.node = NewNode(p.id, fmt.Sprint(p.id, "/", p.boot), w.clock(p))
 }
 
-// act is a round of one process.
+// act runs one round of a process.
 func (w *world) act(p *process) {
 	now := w.clock(p)
 	if !p.cut && !p.deaf && (w.calm || w.r.IntN(4) == 0) {
@@ -182,7 +183,7 @@ func (w *world) beacon(from, to *process, b Beacon) {
 	}
 	w.send(to, from, func() {
 		if from.boot != boot {
-			return // the connection has ended with the process
+			return // the connection was closed with the process
 		}
 		if from.node.Acked(to.id, b); w.r.IntN(3) == 0 {
 			w.propose(from, from.node.Admits(w.clock(from), to.id))
@@ -190,7 +191,7 @@ func (w *world) beacon(from, to *process, b Beacon) {
 	})
 }
 
-// harm is what happens to processes.
+// harm injects faults into processes.
 func (w *world) harm() {
 	p := w.members[w.r.IntN(len(w.members))]
 	switch w.r.IntN(9) {
@@ -211,11 +212,11 @@ func (w *world) harm() {
 	case 7:
 		p.deaf = true
 	case 8:
-		w.leader = &Election{} // another member leads
+		w.leader = &Election{} // the Raft leader changes
 	}
 }
 
-// writers are those that take writes at this moment.
+// writers returns the members that accept writes at this moment.
 func (w *world) writers() (list []string) {
 	for _, p := range w.members {
 		if !p.dead && w.clock(p) < p.node.Until() {
@@ -287,12 +288,12 @@ func TestOneServerTakesWrites(t *testing.T) {
 	}
 }
 
-// pair is a group of the primary p and the replica r, in step or not.
+// pair is a group of the primary p and the replica r, in sync or not.
 func pair(inStep bool) *State {
 	return &State{Version: 9, Term: 1, Primary: "p", Members: []Member{{ID: "p", Boot: "p1", Port: 1, Revision: 1}, {ID: "r", Boot: "r1", Port: 2, InStep: inStep, Revision: 5}}}
 }
 
-// TestAnAdmissionBindsBeforeItIsKnown: the replica may learn first that it is in step, and take over before the primary learns of either.
+// The replica may learn first that it is in sync, and take over before the primary learns of either change.
 func TestAnAdmissionBindsBeforeItIsKnown(t *testing.T) {
 	p := NewNode("p", "p1", 0)
 	p.LearnAt(0, pair(false))
@@ -309,7 +310,7 @@ func TestAnAdmissionBindsBeforeItIsKnown(t *testing.T) {
 	}
 }
 
-// TestAReplicaThatStartsAnewKeepsItsWord: the process before it may have acknowledged a beacon a moment ago.
+// The previous process may have acknowledged a heartbeat a moment ago.
 func TestAReplicaThatStartsAnewKeepsItsWord(t *testing.T) {
 	const start = time.Hour
 	r := NewNode("r", "r1", start)
@@ -322,7 +323,7 @@ func TestAReplicaThatStartsAnewKeepsItsWord(t *testing.T) {
 	}
 }
 
-// TestQuietEndsWhenSomethingIsDue: a member that sleeps for so long is neither late nor early.
+// A member that sleeps for as long as Quiet returns wakes neither late nor early.
 func TestQuietEndsWhenSomethingIsDue(t *testing.T) {
 	p, r := NewNode("p", "p1", 0), NewNode("r", "r1", 0)
 	if p.Quiet(0) != 0 {

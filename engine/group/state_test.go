@@ -1,4 +1,4 @@
-// Tests of state.go: random histories, which keep what must hold, also over snapshots and replay.
+// Tests of state.go: random histories must keep the invariants, also across snapshots and replay.
 
 package group
 
@@ -15,7 +15,7 @@ import (
 	"github.com/cachesrv/cachesrv/core/racing"
 )
 
-// history makes random changes, most of which fit the state.
+// history makes random changes, most of which are valid for the state.
 type history struct {
 	r     *rand.Rand
 	boots int
@@ -62,7 +62,7 @@ func (h *history) next(s *State) *Change {
 	return c
 }
 
-// check is what holds in every state, and between one and the next.
+// check verifies the invariants of every state, and of each transition.
 func check(before, s *State, c *Change) error {
 	ids, places := map[string]bool{}, map[string]bool{}
 	for _, m := range s.Members {
@@ -108,7 +108,7 @@ func TestRandomHistories(t *testing.T) {
 		h := &history{r: rand.New(rand.NewPCG(seed, 1))}
 		s := &State{}
 		var log []*Change
-		restored := s // from a snapshot, and what came after it
+		restored := s // from a snapshot and the entries after it
 		for range 1000 {
 			c := h.next(s)
 			log = append(log, c)
@@ -183,22 +183,22 @@ func TestVotersAreAnOddNumber(t *testing.T) {
 	}
 }
 
-// TestVoters: members are named by their machines and a number; in capitals: clients need them most.
+// Members are named by their host and a number. Capitals mark the preferred voters.
 func TestVoters(t *testing.T) {
 	for _, c := range []struct{ members, now, down, want string }{
 		{"a1 a2 a3 b1 b2 c1 c2", "", "", "a1 b1 c1 a2 b2"},                 // spread over hosts
-		{"a1 a2 a3 b1 b2 c1 c2", "a3 b2 c2 c1 a1", "", "a3 b2 c2 a1 c1"},   // as it is now
-		{"a1 a2 a3 b1 b2 c1 c2", "a3 b2 c2 c1 a1", "b2", "a3 b1 c2 a1 c1"}, // one is down, and another one of its host is there
-		{"a1 b1 c1 d1 e1 f1", "a1 b1 c1 d1 e1", "a1", "b1 c1 d1 e1 f1"},    // the sixth takes the place
-		{"a1 b1 c1 d1 e1 f1", "b1 c1 d1 e1 f1", "", "b1 c1 d1 e1 f1"},      // and keeps it
-		{"a1 b1 c1 d1 e1", "a1 b1 c1 d1 e1", "b1 c1", "a1 d1 e1"},          // of three, one more may fail
-		{"a1 b1 c1", "a1 b1 c1", "b1", "a1 c1 b1"},                         // there is nobody else
+		{"a1 a2 a3 b1 b2 c1 c2", "a3 b2 c2 c1 a1", "", "a3 b2 c2 a1 c1"},   // the current voters are kept
+		{"a1 a2 a3 b1 b2 c1 c2", "a3 b2 c2 c1 a1", "b2", "a3 b1 c2 a1 c1"}, // one is down, and its host has another member
+		{"a1 b1 c1 d1 e1 f1", "a1 b1 c1 d1 e1", "a1", "b1 c1 d1 e1 f1"},    // the sixth replaces it
+		{"a1 b1 c1 d1 e1 f1", "b1 c1 d1 e1 f1", "", "b1 c1 d1 e1 f1"},      // and stays a voter
+		{"a1 b1 c1 d1 e1", "a1 b1 c1 d1 e1", "b1 c1", "a1 d1 e1"},          // three voters tolerate one more failure
+		{"a1 b1 c1", "a1 b1 c1", "b1", "a1 c1 b1"},                         // there is no alternative
 		{"a1 b1", "b1", "", "b1"},
 		{"A1 b1", "b1", "", "A1"},
 		{"a1 b1 c1 D1 E1 F1", "a1 b1 c1 D1 E1", "", "a1 b1 D1 E1 F1"}, // the loss of all replicas leaves three
 		{"A1 B1 c1 d1", "B1 c1 d1", "", "A1 B1 c1"},
 		{"A1 b1 C1 a2 B2 c2", "a2 b1 c2 A1 C1", "", "A1 B2 C1 a2 b1"},
-		{"a1 a2 A3 b1 B2 B3", "a1 a2 A3 b1 B2", "", "A3 a1 B2 B3 b1"}, // of two hosts, the one with most primaries goes on alone
+		{"a1 a2 A3 b1 B2 B3", "a1 a2 A3 b1 B2", "", "A3 a1 B2 B3 b1"}, // of two hosts, the one with most primaries has the quorum
 		{"A1 A2 A3 b1 b2 b3", "A1 A2 b1 b2 b3", "", "A1 A2 A3 b1 b2"},
 		{"A1 A2 A3 b1 b2 b3", "A1 A2 A3 b1 b2", "A1 A2 A3", "b1 b2 b3"},
 	} {
@@ -241,7 +241,7 @@ func TestVotersSurviveTheLossOfAZone(t *testing.T) {
 	}
 }
 
-// TestAGroupIsOfOneEngine: a memcached would take nothing from a redis. Arbiters vote for both.
+// A Memcached server cannot replicate a Redis server. Arbiters vote for both.
 func TestAGroupIsOfOneEngine(t *testing.T) {
 	join := func(s *State, id, engine string, port int) (*State, error) {
 		return s.Apply(&Change{Action: Join, Member: Member{ID: id, Boot: "1", Host: "h", Port: port, Engine: engine, Arbiter: engine == ""}})

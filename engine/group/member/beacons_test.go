@@ -6,7 +6,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group"
 )
 
-// TestRefusals: a connection that is refused proves that a member has ended, but not on another machine whose connections another program carries.
+// A refused connection proves that a member has exited, unless it is on another machine, reached through a proxy.
 func TestRefusals(t *testing.T) {
 	r := newRig(t)
 	first := r.add(r.options(false))

@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// TestDecisionsNeedNoRoomOnTheDisk: as long as the file does not grow, a full disk takes them.
+// While the file does not grow, entries can be stored on a full disk.
 func TestDecisionsNeedNoRoomOnTheDisk(t *testing.T) {
 	dir := t.TempDir()
 	f, err := openFiles(boltDisk{log: hclog.NewNullLogger()}, dir, "", hclog.NewNullLogger(), nil)
@@ -38,7 +38,7 @@ func TestDecisionsNeedNoRoomOnTheDisk(t *testing.T) {
 	}
 }
 
-// TestADirectoryComesAlongToAnotherPort, if it can only be this member's.
+// The directory is renamed only if it cannot belong to another member.
 func TestADirectoryComesAlongToAnotherPort(t *testing.T) {
 	above := t.TempDir()
 	open := func(port string) *files {
@@ -51,7 +51,7 @@ func TestADirectoryComesAlongToAnotherPort(t *testing.T) {
 		t.Cleanup(func() { _ = f.Close() })
 		return f
 	}
-	for _, name := range []string{"group-7000", "group-empty", "cluster-7000"} { // nobody's
+	for _, name := range []string{"group-7000", "group-empty", "cluster-7000"} { // no member's directories
 		if err := os.Mkdir(filepath.Join(above, name), 0o700); err != nil {
 			t.Fatal(err)
 		}
@@ -73,7 +73,7 @@ func TestADirectoryComesAlongToAnotherPort(t *testing.T) {
 	} else {
 		_ = back.Close()
 	}
-	second := open("7002") // takes it along again
+	second := open("7002") // renames it again
 	third := open("7004")
 	_, _ = second.Close(), third.Close()
 	if f := open("7005"); f.id == second.id || f.id == third.id {

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Disks without any room, not even for what the group decides.
+// Tests with disks too full even for the Raft log.
 
 package member
 
@@ -17,7 +17,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group"
 )
 
-// fill takes all the room that there is on a disk.
+// fill uses up all free space on a disk.
 func fill(t *testing.T, dir string) (free func()) {
 	name := filepath.Join(dir, "ballast")
 	f, err := os.Create(name)
@@ -34,7 +34,8 @@ func fill(t *testing.T, dir string) (free func()) {
 	return func() { _ = os.Remove(name) }
 }
 
-// TestNoRoomForDecisions: when the reserve of all members is used up, nothing is decided, and the primary goes on. With room again so does the group, and it has all that it had agreed on.
+// When the reserve of all members is used up, nothing is committed, and the primary keeps serving. Once there is space
+// the group resumes, with all committed entries intact.
 func TestNoRoomForDecisions(t *testing.T) {
 	r := newRig(t)
 	for i := range 3 {
@@ -65,7 +66,7 @@ func TestNoRoomForDecisions(t *testing.T) {
 	if n == 0 || n == 100 {
 		t.Errorf("%d big decisions on full disks", n)
 	}
-	time.Sleep(group.Lease) // which it has had from before
+	time.Sleep(group.Lease) // outlasts the lease that it already had
 	r.until("the primary still takes writes", func() bool { return r.writer() == 0 })
 	for _, f := range free {
 		f()

@@ -1,4 +1,4 @@
-// Members that know each other by certificates.
+// Members that authenticate each other by certificate.
 
 package member
 
@@ -16,7 +16,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/testca"
 )
 
-// signed makes keys of a certificate that an authority has signed. trusts is whose certificates they accept.
+// signed makes keys from a certificate that ca has signed. They accept the certificates of trusts.
 func signed(t *testing.T, ca, trusts *testca.CA, leaf testca.Leaf) (*Keys, certs.Files) {
 	t.Helper()
 	dir := t.TempDir()
@@ -30,8 +30,8 @@ func signed(t *testing.T, ca, trusts *testca.CA, leaf testca.Leaf) (*Keys, certs
 	return keys, f
 }
 
-// TestMembersWithCertificates: a member with a certificate of the same authority is let in. Strangers are not: neither one that others have signed, though it takes the group for its own,
-// nor one without.
+// A member with a certificate from the same CA is accepted. One from another CA is rejected even if it trusts the
+// group's, and so is one without a certificate.
 func TestMembersWithCertificates(t *testing.T) {
 	own, foreign := testca.New(t, "own"), testca.New(t, "foreign")
 	r := newRig(t)
@@ -97,7 +97,7 @@ func TestCertificatesAreFollowed(t *testing.T) {
 	}
 }
 
-// TestOpenSeed: a node that works the seed out, as those of earlier versions do, lets one in that has it.
+// A node that derives the seed, as earlier releases do, accepts one that uses the precomputed seed.
 func TestOpenSeed(t *testing.T) {
 	has, err := seedOf(openCluster, "")
 	works, wrong := stretch(openCluster, "")

@@ -1,4 +1,4 @@
-// Leaders of the consensus that follow each other, and what they know of that.
+// Successive Raft leaders, and what they know about their predecessors.
 
 package member
 
@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// TestLeadersFollowEachOther: the next one knows a time after which nobody before it was sure to lead, and it is not long after that was so.
+// A new leader knows a tight upper bound of the time at which any earlier leader was last confirmed.
 func TestLeadersFollowEachOther(t *testing.T) {
 	r := newRig(t)
 	for range 3 {

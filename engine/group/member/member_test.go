@@ -110,7 +110,7 @@ func (r *rig) end(i int) {
 	}
 }
 
-// until waits for something.
+// until waits for a condition.
 func (r *rig) until(what string, is func() bool) time.Duration {
 	r.t.Helper()
 	begin := time.Now()
@@ -137,7 +137,7 @@ func (r *rig) writer() int {
 	return -1
 }
 
-// inStep tells whether a live member takes all of some as in step.
+// inStep reports whether a live member considers all of ids in sync.
 func (r *rig) inStep(ids ...string) bool {
 	for _, m := range r.members {
 		if m == nil {
@@ -176,14 +176,14 @@ func TestAReplicaTakesOver(t *testing.T) {
 	}
 }
 
-// TestTwoPrimariesInARow: whoever has taken over soon has an heir too.
+// A newly promoted primary soon has a failover candidate too.
 func TestTwoPrimariesInARow(t *testing.T) {
 	r := newRig(t)
 	for i := range 5 {
 		r.add(r.options(i > 2))
 		r.until("somebody takes writes", func() bool { return r.writer() == 0 })
 	}
-	r.until("all decide, and know what", func() bool { // all three that are left are needed in the end
+	r.until("all decide, and know what", func() bool { // the quorum needs all three remaining members in the end
 		for _, m := range r.members {
 			if m.Voters() != 5 || len(m.State().Members) != 5 {
 				return false
@@ -199,7 +199,7 @@ func TestTwoPrimariesInARow(t *testing.T) {
 	}
 }
 
-// TestCloseLeavesDecisions: a member closes though nobody will answer what it has asked for.
+// A member closes even though its Raft futures will never resolve.
 func TestCloseLeavesDecisions(t *testing.T) {
 	r := newRig(t)
 	m := r.add(r.options(false))
@@ -209,10 +209,10 @@ func TestCloseLeavesDecisions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.mu.Lock() // the state machine waits for it, and what is decided now behind that
+	m.mu.Lock() // blocks the state machine, so that new commits queue behind it
 	index := raft.CommitIndex()
 	raft.Apply(entry, 0)
-	for i := range uint64(20) { // one by one, or they would come to it as one
+	for i := range uint64(20) { // one by one, or they would be batched
 		m.start("decision", func() { _ = m.consensus.await(raft.Barrier(0)) })
 		r.until("it is decided", func() bool { return raft.CommitIndex() > index+i+1 })
 	}
@@ -227,7 +227,7 @@ func TestCloseLeavesDecisions(t *testing.T) {
 	}
 }
 
-// TestAllStopAtOnce: a primary that stops does not wait for a decision when nobody is left to make it.
+// A stopping primary does not wait for a commit when no quorum is left.
 func TestAllStopAtOnce(t *testing.T) {
 	r := newRig(t)
 	first := r.add(r.options(false))
@@ -286,13 +286,14 @@ func TestADirectoryBelongsToOneMember(t *testing.T) {
 	}
 }
 
-// deaf is a connection on which nothing is heard.
+// deaf is a connection that receives nothing.
 type deaf struct{ net.Conn }
 
 func (deaf) Read([]byte) (int, error) { return 0, os.ErrDeadlineExceeded }
 func (deaf) Close() error             { return nil } // what was sent still arrives
 
-// TestWhoHearsNobodyIsNotObeyed: a primary that misses its replicas could have them dropped over a connection that is still there, and nobody would be left to take over.
+// A primary that receives nothing from its replicas could have them dropped over an existing connection, leaving no
+// failover candidate.
 func TestWhoHearsNobodyIsNotObeyed(t *testing.T) {
 	r := newRig(t)
 	first := r.add(r.options(false))
@@ -315,7 +316,7 @@ func TestWhoHearsNobodyIsNotObeyed(t *testing.T) {
 		t.Error("it has heard an answer")
 	}
 	_ = conn.SetReadDeadline(time.Now().Add(harness.Patience))
-	if err := read(conn, &reply{}); err != nil { // by then it has been obeyed, if at all
+	if err := read(conn, &reply{}); err != nil { // by then the request has been executed, if at all
 		t.Fatal(err)
 	}
 	if !first.State().Find(second.id).InStep {
@@ -323,7 +324,7 @@ func TestWhoHearsNobodyIsNotObeyed(t *testing.T) {
 	}
 }
 
-// TestACopyIsRefused: a process with a copy of a member's directory does not take its place while that is there.
+// A process with a copy of a member's directory does not replace that member while it is running.
 func TestACopyIsRefused(t *testing.T) {
 	r := newRig(t)
 	first := r.add(r.options(false))
@@ -352,7 +353,7 @@ func TestACopyIsRefused(t *testing.T) {
 	r.until("the copy takes its place when it has ended", func() bool { return first.State().Find(second.id).Port == copied.Port })
 }
 
-// TestWhoHasLeftIsNotTakenForAMember: it may be at its old address, with its old id, and have founded something else.
+// A former member may be at its old address, with its old id, and have created another log.
 func TestWhoHasLeftIsNotTakenForAMember(t *testing.T) {
 	r := newRig(t)
 	o := r.options(false)
@@ -377,7 +378,7 @@ func TestWhoHasLeftIsNotTakenForAMember(t *testing.T) {
 	}
 }
 
-// TestWhoIsNotToldLeaves: raft does not always tell a member that it has been taken out. It leaves as soon as the leader says so.
+// Raft does not always notify a member of its removal. The member leaves as soon as the leader confirms it.
 func TestWhoIsNotToldLeaves(t *testing.T) {
 	r := newRig(t)
 	first := r.add(r.options(false))
@@ -395,7 +396,7 @@ func TestWhoIsNotToldLeaves(t *testing.T) {
 		return false
 	})
 	r.until("the other one votes too", last.consensus.votes)
-	if err := last.consensus.raft.Shutdown().Error(); err != nil { // it hears nothing more
+	if err := last.consensus.raft.Shutdown().Error(); err != nil { // it receives nothing more
 		t.Fatal(err)
 	}
 	tell := func() (err error) {
@@ -415,7 +416,7 @@ func TestWhoIsNotToldLeaves(t *testing.T) {
 	}
 }
 
-// TestAnyMemberMayGo: one after the other leaves, who leads first. The others always decide, and as many vote as there should be.
+// Members leave one by one, the Raft leader first. The rest always keep a quorum and the right number of voters.
 func TestAnyMemberMayGo(t *testing.T) {
 	r := newRig(t)
 	r.add(r.options(false))
@@ -444,7 +445,7 @@ func TestAnyMemberMayGo(t *testing.T) {
 		}
 		m := r.members[at]
 		tell := func() (err error) {
-			for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(tick) { // the lead may be changing
+			for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(tick) { // leadership may be changing
 				if err = m.Propose(&group.Change{Action: group.Forget, ID: m.id}, false); err == nil || !Undecided(err) {
 					break
 				}

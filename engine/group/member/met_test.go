@@ -8,12 +8,12 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// TestSlowMembersAreNotForgotten: one that has moved, and does not answer in time, is looked for there again. One that is not there is not.
+// A member's new address is kept if it times out there, and forgotten if it is not there.
 func TestSlowMembersAreNotForgotten(t *testing.T) {
 	r := newRig(t)
 	m := r.add(r.options(true))
 	r.until("it leads", m.consensus.leads)
-	l, err := net.Listen("tcp", "127.0.0.1:0") // nobody answers
+	l, err := net.Listen("tcp", "127.0.0.1:0") // never responds
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,12 +7,12 @@ import (
 )
 
 func TestSilences(t *testing.T) {
-	const patience = 4 * time.Second // and a quarter of it
+	const patience = 4 * time.Second // plus a quarter
 	now := time.Now()
 	answered := map[string]time.Time{"talks": now}
 	var s silences
 	s.follow("led", now.Add(-6*time.Second))
-	s.follow("", now) // while the others choose
+	s.follow("", now) // during the election
 	s.begin("led", now.Add(-time.Second))
 	s.begin("talks", now.Add(-7*time.Second))
 	s.begin("still", now.Add(-7*time.Second))
@@ -28,7 +28,7 @@ func TestSilences(t *testing.T) {
 		t.Errorf("%q are told of twice", got)
 	}
 	answered["led"] = now
-	s.begin("led", now.Add(time.Second)) // it has answered meanwhile
+	s.begin("led", now.Add(time.Second)) // it has responded meanwhile
 	if got := over(); got != nil {
 		t.Errorf("%q is silent for what was before", got)
 	}

@@ -1,4 +1,4 @@
-// The transport and raft's own understand each other, both ways: members of either kind are in one group while it is being upgraded.
+// The transport is compatible with raft.NetworkTransport in both directions: a group has both kinds during an upgrade.
 
 package member
 
@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// layer is a plain listener as raft's own transport wants it.
+// layer adapts a plain listener to raft.NetworkTransport.
 type layer struct{ net.Listener }
 
 func (layer) Dial(to raft.ServerAddress, patience time.Duration) (net.Conn, error) {
@@ -63,7 +63,7 @@ func TestTransportSpeaksAsRaftsOwn(t *testing.T) {
 	}
 }
 
-// converse has one side ask the other everything.
+// converse sends every kind of request from one side to the other.
 func converse(t *testing.T, from, to side) {
 	about := raft.RPCHeader{ProtocolVersion: 3, ID: []byte("one"), Addr: []byte("one@there")}
 	at := time.Date(2026, 1, 2, 3, 4, 5, 6, time.UTC)

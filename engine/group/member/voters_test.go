@@ -11,7 +11,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group"
 )
 
-// TestStepsToVoters: from any servers to any members, there are never fewer voters than before or after, one step changes one vote, and who leads is not touched.
+// From any configuration to any other, there are never fewer voters than at both ends, each step changes one vote, and
+// the leader is left alone.
 func TestStepsToVoters(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 500 {
@@ -52,7 +53,7 @@ func TestStepsToVoters(t *testing.T) {
 			}
 		}
 		want := slices.Clone(voters)
-		if !slices.Contains(want, self) { // it goes when another one leads
+		if !slices.Contains(want, self) { // it is demoted by the next leader
 			want = append(want, self)
 		}
 		slices.Sort(want)
@@ -62,7 +63,7 @@ func TestStepsToVoters(t *testing.T) {
 	}
 }
 
-// TestVotesThatAreLeft: members leave one by one while some do not answer, and those that are left can always decide.
+// Members leave one by one while some are unresponsive, and the rest always keep a quorum.
 func TestVotesThatAreLeft(t *testing.T) {
 	for _, c := range []struct{ voters, silent, leave int }{{5, 2, 2}, {5, 1, 3}, {3, 1, 1}, {5, 0, 4}} {
 		var now []string
@@ -99,7 +100,7 @@ func voting(servers []raft.Server) (ids []string) {
 	return ids
 }
 
-// after is what raft makes of a step.
+// after returns the Raft configuration after a step.
 func after(servers []raft.Server, s step) []raft.Server {
 	at := slices.IndexFunc(servers, func(o raft.Server) bool { return o.ID == s.id })
 	switch {

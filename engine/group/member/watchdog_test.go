@@ -1,4 +1,4 @@
-// A consensus whose leader's disk hangs.
+// A Raft cluster whose leader's disk hangs.
 
 package member
 
@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// hanging is a log whose writes wait while it is held.
+// hanging is a log whose writes block while it is held.
 type hanging struct {
 	*raft.InmemStore
 	held atomic.Pointer[chan struct{}]
@@ -26,7 +26,7 @@ func (h *hanging) StoreLogs(entries []*raft.Log) error {
 	return h.InmemStore.StoreLogs(entries)
 }
 
-// texts is a state machine that keeps what it is told.
+// texts is a state machine that counts the applied entries.
 type texts struct{ n atomic.Int64 }
 
 func (s *texts) Apply(*raft.Log) any                 { return s.n.Add(1) }
@@ -62,7 +62,7 @@ func TestALeaderWhoseDiskHangs(t *testing.T) {
 		nodes[i] = n
 		t.Cleanup(func() { _ = n.Shutdown().Error() })
 	}
-	// lead waits until a node other than one has taken an entry.
+	// lead waits until a node other than but has committed an entry.
 	lead := func(but int) int {
 		for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(time.Millisecond) {
 			for i, n := range nodes {
