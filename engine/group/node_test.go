@@ -311,7 +311,7 @@ func TestAnAdmissionBindsBeforeItIsKnown(t *testing.T) {
 }
 
 // The previous process may have acknowledged a heartbeat a moment ago.
-func TestAReplicaThatStartsAnewKeepsItsWord(t *testing.T) {
+func TestARestartedReplicaKeepsItsPromise(t *testing.T) {
 	const start = time.Hour
 	r := NewNode("r", "r1", start)
 	r.LearnAt(start, pair(true))

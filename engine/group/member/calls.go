@@ -67,11 +67,11 @@ type reply struct {
 
 // serve handles the calls on a connection until it closes.
 func (m *Member) serve(conn net.Conn) {
-	beacons := false
+	heartbeats := false
 	for {
 		var q request
 		if err := read(conn, &q); err != nil {
-			if beacons {
+			if heartbeats {
 				m.mu.Lock()
 				m.cut = true
 				m.mu.Unlock()
@@ -79,10 +79,10 @@ func (m *Member) serve(conn net.Conn) {
 			}
 			return
 		}
-		beacons = beacons || q.Beacon != nil
+		heartbeats = heartbeats || q.Beacon != nil
 		q.from, _, _ = net.SplitHostPort(conn.RemoteAddr().String())
 		r := m.answer(&q)
-		_ = conn.SetWriteDeadline(time.Now().Add(patience))
+		_ = conn.SetWriteDeadline(time.Now().Add(callTimeout))
 		if write(conn, r) != nil {
 			return
 		}
@@ -116,7 +116,7 @@ func (m *Member) answer(q *request) *reply {
 		return &reply{Acknowledged: follows, Ago: ago}
 	}
 	if q.Await != 0 {
-		m.await(q.Await, patience)
+		m.await(q.Await, callTimeout)
 		return &reply{}
 	}
 	if !m.consensus.leads() {
@@ -139,7 +139,7 @@ func (m *Member) answer(q *request) *reply {
 	case q.Reset:
 		err = m.reset()
 	case q.Where && m.o.Patience != nil:
-		if err = m.consensus.await(m.consensus.raft.Barrier(2 * patience)); err == nil {
+		if err = m.consensus.await(m.consensus.raft.Barrier(2 * callTimeout)); err == nil {
 			return &reply{Agreed: m.Agreed().(Census).Changes()}
 		}
 	case q.Entry != nil:
@@ -182,8 +182,8 @@ func (m *Member) ask(to, address string, q *request) (*reply, error) {
 		conn, idle := m.calls.take(to + "@" + address)
 		var err error
 		if !idle {
-			conn, _, err = m.dial(to, address, false, patience)
-		} else if r, silent := call(conn, &request{Log: true}, patience); r == nil {
+			conn, _, err = m.dial(to, address, false, callTimeout)
+		} else if r, silent := call(conn, &request{Log: true}, callTimeout); r == nil {
 			_ = conn.Close()
 			if err = silent; !errors.Is(err, os.ErrDeadlineExceeded) {
 				continue
@@ -192,7 +192,7 @@ func (m *Member) ask(to, address string, q *request) (*reply, error) {
 		if err != nil {
 			return nil, err
 		}
-		r, err := call(conn, q, 3*patience) // a change may have to be written to slow disks
+		r, err := call(conn, q, 3*callTimeout) // a change may have to be written to slow disks
 		if r == nil {
 			_ = conn.Close()
 			return nil, err
@@ -203,8 +203,8 @@ func (m *Member) ask(to, address string, q *request) (*reply, error) {
 }
 
 // call sends a request and reads the reply. If there is no reply, the connection is unusable.
-func call(conn net.Conn, q *request, patience time.Duration) (*reply, error) {
-	_ = conn.SetDeadline(time.Now().Add(patience))
+func call(conn net.Conn, q *request, timeout time.Duration) (*reply, error) {
+	_ = conn.SetDeadline(time.Now().Add(timeout))
 	r := &reply{}
 	if err := write(conn, q); err != nil {
 		return nil, err
@@ -265,13 +265,13 @@ func (m *Member) join(pause time.Duration) {
 	}
 	text, err := json.Marshal(entry)
 	if err != nil {
-		m.say("This member cannot join its group", err)
+		m.warnOnce("This member cannot join its group", err)
 		return
 	}
 	q := &request{Entry: text}
 	r, err := m.toLeader(q)
 	if errors.Is(err, errNoLeader) {
-		for _, at := range append(m.consensus.guides(), m.o.Join...) {
+		for _, at := range append(m.consensus.leaderHints(), m.o.Join...) {
 			var wrong error
 			if r, wrong = m.askLeader(at, q); wrong != nil {
 				err = fmt.Errorf("%s: %w", at, wrong)
@@ -296,8 +296,8 @@ func (m *Member) join(pause time.Duration) {
 	m.mu.Lock()
 	m.health.join = err
 	m.mu.Unlock()
-	if err != nil && (m.refused.Load() || m.clock() > 5*patience) { // the members of a new group need some time
-		m.say("This member cannot join its group yet", err)
+	if err != nil && (m.refused.Load() || m.clock() > 5*callTimeout) { // the members of a new group need some time
+		m.warnOnce("This member cannot join its group yet", err)
 	}
 	if err != nil {
 		m.rest(pause)
@@ -321,11 +321,11 @@ func (m *Member) enter(entry []byte, from string) (found string, err error) {
 			return "", errFounding
 		}
 		at := control(&c.Member)
-		conn, _, err := m.dial(c.Member.ID, at, false, patience)
+		conn, _, err := m.dial(c.Member.ID, at, false, callTimeout)
 		if err != nil {
 			if c.Member.Host != from && from != "" {
 				c.Member.Host = from
-				if conn, _, wrong := m.dial(c.Member.ID, control(&c.Member), false, patience); wrong == nil {
+				if conn, _, wrong := m.dial(c.Member.ID, control(&c.Member), false, callTimeout); wrong == nil {
 					_ = conn.Close()
 					found = from
 				}
@@ -379,7 +379,7 @@ func (m *Member) Propose(entry any, everywhere bool) error {
 	}
 	r, err := m.toLeader(&request{Entry: text})
 	if r.Index != 0 {
-		m.await(r.Index, 5*patience)
+		m.await(r.Index, 5*callTimeout)
 	}
 	if err == nil && everywhere {
 		var all sync.WaitGroup
@@ -409,7 +409,7 @@ func (m *Member) catchUp() {
 			answers(o.ID)
 		}
 	}
-	for begin := time.Now(); err == nil && time.Since(begin) < 5*patience && !m.closing(); m.rest(fastTick) {
+	for begin := time.Now(); err == nil && time.Since(begin) < 5*callTimeout && !m.closing(); m.rest(fastTick) {
 		m.mu.Lock()
 		if m.agreed.(Census).Changes() >= r.Agreed {
 			m.behind = false
@@ -426,7 +426,7 @@ func (m *Member) catchUp() {
 // dismissed reports whether the Raft leader knows that this member is no longer a voter. Raft makes only one attempt to
 // notify a member that it removes.
 func (m *Member) dismissed() bool {
-	others := m.consensus.guides()
+	others := m.consensus.leaderHints()
 	answers := make(chan bool, len(others))
 	for _, at := range others { // in parallel: some may not respond
 		m.start("search for who leads", func() {
@@ -444,11 +444,11 @@ func (m *Member) dismissed() bool {
 
 // await waits, with a timeout, until the server has applied the log up to an index.
 func (m *Member) await(index uint64, most time.Duration) {
-	for begin := time.Now(); m.obeyed.Load() < index && time.Since(begin) < most; {
+	for begin := time.Now(); m.applied.Load() < index && time.Since(begin) < most; {
 		m.mu.Lock()
 		next := m.next
 		m.mu.Unlock()
-		if m.obeyed.Load() >= index {
+		if m.applied.Load() >= index {
 			return
 		}
 		select {
@@ -490,17 +490,17 @@ func (m *Member) AskMember(to *group.Member, question, answer any) error {
 }
 
 // Ask sends a request to whichever server is behind a control port.
-func (m *Member) Ask(address string, question, answer any, patience time.Duration) error {
+func (m *Member) Ask(address string, question, answer any, timeout time.Duration) error {
 	text, err := json.Marshal(question)
 	if err != nil {
 		return err
 	}
-	conn, _, err := m.connect(&greeting{Protocol: protocol, Version: m.o.Version, Group: m.o.Group}, address, min(patience, mostGreeting))
+	conn, _, err := m.connect(&greeting{Protocol: protocol, Version: m.o.Version, Group: m.o.Group}, address, min(timeout, maxGreetingTimeout))
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	r, err := call(conn, &request{Ask: text}, patience)
+	r, err := call(conn, &request{Ask: text}, timeout)
 	if err != nil {
 		return err
 	}
@@ -509,11 +509,11 @@ func (m *Member) Ask(address string, question, answer any, patience time.Duratio
 
 var errFounding = errors.New("the group is still being created")
 
-// say logs a warning, unless the reason is the same as last time.
-func (m *Member) say(what string, why error) {
+// warnOnce logs a warning, unless the reason is the same as last time.
+func (m *Member) warnOnce(what string, why error) {
 	m.mu.Lock()
-	again := m.said == why.Error()
-	m.said = why.Error()
+	again := m.lastWarning == why.Error()
+	m.lastWarning = why.Error()
 	m.mu.Unlock()
 	if !again {
 		m.log.Warn(what, "reason", why)

@@ -27,9 +27,9 @@ type cast struct {
 }
 
 const (
-	mostCast   = 64 << 20        // queue limit per member, in bytes; further messages are dropped
-	idleCast   = 5 * time.Minute // idle timeout of a connection
-	castBuffer = 64 << 10
+	maxCastQueue = 64 << 20        // queue limit per member, in bytes; further messages are dropped
+	idleCast     = 5 * time.Minute // idle timeout of a connection
+	castBuffer   = 64 << 10
 )
 
 // Cast sends a message to the given members, except this one. It does not block.
@@ -57,7 +57,7 @@ func (m *Member) castTo(id string, message []byte) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.wait)+len(message) <= mostCast {
+	if len(c.wait)+len(message) <= maxCastQueue {
 		c.wait = append(binary.BigEndian.AppendUint32(c.wait, uint32(len(message))), message...)
 	}
 	wake(c.ready)
@@ -109,7 +109,7 @@ func (m *Member) send(id string, c *cast) {
 				return
 			}
 		}
-		_ = conn.SetWriteDeadline(time.Now().Add(10 * patience))
+		_ = conn.SetWriteDeadline(time.Now().Add(10 * callTimeout))
 		if _, err := conn.Write(wait); err != nil {
 			return
 		}
@@ -135,11 +135,11 @@ func (m *Member) endCast(id string, c *cast) bool {
 // dialCast connects to a member, or returns nil. It retries after a timeout, since a live member may be slow.
 func (m *Member) dialCast(o *group.Member) net.Conn {
 	for begin := time.Now(); ; {
-		conn, w, err := m.connect(&greeting{Protocol: protocol, Version: m.o.Version, Group: m.o.Group, Within: m.within, To: o.ID, Cast: true}, control(o), patience)
+		conn, w, err := m.connect(&greeting{Protocol: protocol, Version: m.o.Version, Group: m.o.Group, Within: m.within, To: o.ID, Cast: true}, control(o), callTimeout)
 		if err == nil {
 			return conn
 		}
-		if !slow(w, err) || time.Since(begin) > 10*patience || m.closing() {
+		if !slow(w, err) || time.Since(begin) > 10*callTimeout || m.closing() {
 			return nil
 		}
 	}
@@ -155,7 +155,7 @@ func (m *Member) hear(conn net.Conn) {
 			return
 		}
 		n := int(binary.BigEndian.Uint32(head[:]))
-		if n > mostCast {
+		if n > maxCastQueue {
 			return
 		}
 		buffer = buffer[:0]

@@ -30,7 +30,7 @@ type consensus struct {
 	files *files
 	slow  bool          // see pace; the goroutine that calls it owns this field and the next
 	since time.Time     // when this member last gained or lost leadership
-	asked atomic.Uint32 // see guides
+	asked atomic.Uint32 // see leaderHints
 }
 
 // raftTimeout is the minimum time that followers wait for a leader, and a leader for its followers.
@@ -62,7 +62,7 @@ func openConsensus(m *Member, f *files) (*consensus, error) {
 	if err != nil {
 		return nil, err
 	}
-	entries := &watched{LogStore: f, most: mostHang, log: m.log}
+	entries := &watched{LogStore: f, most: diskTimeout, log: m.log}
 	r, err := raft.NewRaft(c, &machine{state: m.agreed, learn: m.learn}, entries, f, f.snapshots, wire)
 	if err != nil {
 		return nil, fmt.Errorf("the Raft log: %w", err)
@@ -106,25 +106,25 @@ func (c *consensus) pace(leads bool) {
 		c.m.log.Debug("Cannot change the Raft heartbeat interval", "error", err)
 		return
 	}
-	if c.slow = leads; leads && c.await(c.raft.Barrier(2*patience)) == nil { // commits the previous leader's entries,
+	if c.slow = leads; leads && c.await(c.raft.Barrier(2*callTimeout)) == nil { // commits the previous leader's entries,
 		c.raft.Barrier(0) // and sends followers the commit index
 	}
 }
 
-// hurry starts an election at once if this member is the only voter, since there is no leader to wait for.
-func (c *consensus) hurry() {
+// electIfOnlyVoter starts an election at once if this member is the only voter, since there is no leader to wait for.
+func (c *consensus) electIfOnlyVoter() {
 	if !c.leads() && c.votes() && c.m.Voters() == 1 {
-		c.stand()
+		c.startElection()
 	}
 }
 
-// stand makes this member start a Raft election at once.
-func (c *consensus) stand() {
+// startElection makes this member start a Raft election at once.
+func (c *consensus) startElection() {
 	_ = c.wire.TimeoutNow(raft.ServerID(c.m.id), c.wire.LocalAddr(), &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}, &raft.TimeoutNowResponse{})
 }
 
-// standTime is how long an election may take before the next voter starts one.
-const standTime = 200 * time.Millisecond
+// electionStagger is how long an election may take before the next voter starts one.
+const electionStagger = 200 * time.Millisecond
 
 // ended is called when a member's Raft connection has been closed. If that was the leader and its port refuses
 // connections, the voters start elections one after the other, without waiting for the timeout. That is safe even if
@@ -143,11 +143,11 @@ func (c *consensus) ended(id string) {
 			break
 		}
 		if s.Suffrage == raft.Voter && string(s.ID) != id {
-			c.m.rest(standTime)
+			c.m.rest(electionStagger)
 		}
 	}
 	if c.m.Leader() == id { // no other voter has started an election
-		c.stand()
+		c.startElection()
 	}
 }
 
@@ -176,7 +176,7 @@ func (c *consensus) close() {
 	})
 	select {
 	case <-done:
-	case <-time.After(mostHang):
+	case <-time.After(diskTimeout):
 		c.m.log.Error("Exiting without closing the Raft log, because the disk does not respond")
 	}
 }
@@ -242,9 +242,9 @@ func (c *consensus) places() (voters, rest []string) {
 // askedAtOnce is how many non-voters are asked for the Raft leader per attempt.
 const askedAtOnce = 3
 
-// guides returns members that may know the Raft leader: the voters, and a few non-voters in rotation, since all voters
+// leaderHints returns members that may know the Raft leader: the voters, and a few non-voters in rotation, since all voters
 // may have been replaced. If every member asked all others at a simultaneous start, that would dominate their load.
-func (c *consensus) guides() []string {
+func (c *consensus) leaderHints() []string {
 	voters, rest := c.places()
 	for range min(askedAtOnce, len(rest)) {
 		voters = append(voters, rest[c.asked.Add(1)%uint32(len(rest))])
@@ -258,11 +258,11 @@ func (c *consensus) apply(entry []byte) error {
 	if _, err := c.m.Agreed().Change(entry); err != nil {
 		return err
 	}
-	f := c.raft.Apply(entry, 2*patience)
+	f := c.raft.Apply(entry, 2*callTimeout)
 	if err := c.await(f); err != nil {
 		return err
 	}
-	c.raft.Barrier(patience) // followers learn the commit index with the next entry, or else only after commitTimeout
+	c.raft.Barrier(callTimeout) // followers learn the commit index with the next entry, or else only after commitTimeout
 	err, _ := f.Response().(error)
 	return err
 }

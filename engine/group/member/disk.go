@@ -105,9 +105,9 @@ func FormerDir(dir string) (former string) {
 // openStore opens a directory's database, and creates it if it is missing. A former directory is renamed to dir, unless
 // a process has it open: then it belongs to another member.
 func openStore(dir, former string, log hclog.Logger) (*raftboltdb.BoltStore, error) {
-	open := func(dir string, patience time.Duration) (*raftboltdb.BoltStore, error) {
+	open := func(dir string, timeout time.Duration) (*raftboltdb.BoltStore, error) {
 		path := filepath.Join(dir, consensusFile)
-		store, err := openBolt(path, patience)
+		store, err := openBolt(path, timeout)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
@@ -136,7 +136,7 @@ var errTaken = errors.New("another process has it open")
 
 // openBolt opens the database and reads all of it. bbolt panics or faults on a damaged page, which must stop the start
 // with an explanation, and not a Raft goroutine later.
-func openBolt(path string, patience time.Duration) (store *raftboltdb.BoltStore, err error) {
+func openBolt(path string, timeout time.Duration) (store *raftboltdb.BoltStore, err error) {
 	damaged := func(cause error) error {
 		return fmt.Errorf("the file is damaged (%w). Move %s away, and start this member with the address of another one to join: it gets a new id, and keeps its data files",
 			cause, filepath.Dir(path))
@@ -147,7 +147,7 @@ func openBolt(path string, patience time.Duration) (store *raftboltdb.BoltStore,
 			store, err = nil, damaged(fmt.Errorf("%v", r))
 		}
 	}()
-	store, err = raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{Timeout: patience}})
+	store, err = raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{Timeout: timeout}})
 	var system syscall.Errno
 	var file *fs.PathError
 	switch {
@@ -179,7 +179,7 @@ func readAll(store Store) error {
 	gaps := uint64(0)
 	for i := max(first, 1); i <= last; i++ {
 		err := store.GetLog(i, &raft.Log{})
-		if errors.Is(err, raft.ErrLogNotFound) && gaps < mostGap { // an installed snapshot leaves a gap
+		if errors.Is(err, raft.ErrLogNotFound) && gaps < maxLogGap { // an installed snapshot leaves a gap
 			gaps++
 		} else if err != nil {
 			return fmt.Errorf("entry %d: %w", i, err)
@@ -188,5 +188,5 @@ func readAll(store Store) error {
 	return nil
 }
 
-// mostGap bounds the time spent on an index that damage has made huge.
-const mostGap = 10_000_000
+// maxLogGap bounds the time spent on an index that damage has made huge.
+const maxLogGap = 10_000_000

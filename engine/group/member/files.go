@@ -129,14 +129,14 @@ func (f *files) writes() {
 // Set and SetUint64 retry while the disk is full, because Raft would crash the process, and with it the server, over a
 // vote that it cannot store. The other members vote meanwhile, so a leader that cannot store its log is not re-elected.
 func (f *files) Set(key, value []byte) error {
-	return f.insist(func() error { return f.Store.Set(key, value) })
+	return f.retryWrite(func() error { return f.Store.Set(key, value) })
 }
 
 func (f *files) SetUint64(key []byte, value uint64) error {
-	return f.insist(func() error { return f.Store.SetUint64(key, value) })
+	return f.retryWrite(func() error { return f.Store.SetUint64(key, value) })
 }
 
-func (f *files) insist(set func() error) error {
+func (f *files) retryWrite(set func() error) error {
 	for told := false; ; told = true {
 		err := f.room()
 		if err == nil {

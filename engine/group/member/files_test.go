@@ -13,7 +13,7 @@ import (
 )
 
 // While the file does not grow, entries can be stored on a full disk.
-func TestDecisionsNeedNoRoomOnTheDisk(t *testing.T) {
+func TestRaftLogUsesReservedSpace(t *testing.T) {
 	dir := t.TempDir()
 	f, err := openFiles(boltDisk{log: hclog.NewNullLogger()}, dir, "", hclog.NewNullLogger(), nil)
 	if err != nil {
@@ -39,7 +39,7 @@ func TestDecisionsNeedNoRoomOnTheDisk(t *testing.T) {
 }
 
 // The directory is renamed only if it cannot belong to another member.
-func TestADirectoryComesAlongToAnotherPort(t *testing.T) {
+func TestDirectoryIsRenamedWhenThePortChanges(t *testing.T) {
 	above := t.TempDir()
 	open := func(port string) *files {
 		t.Helper()

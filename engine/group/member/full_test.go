@@ -36,7 +36,7 @@ func fill(t *testing.T, dir string) (free func()) {
 
 // When the reserve of all members is used up, nothing is committed, and the primary keeps serving. Once there is space
 // the group resumes, with all committed entries intact.
-func TestNoRoomForDecisions(t *testing.T) {
+func TestGroupSurvivesFullDisks(t *testing.T) {
 	r := newRig(t)
 	for i := range 3 {
 		o := r.options(i == 2)

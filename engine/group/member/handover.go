@@ -20,7 +20,7 @@ var (
 
 // HandOver promotes a replica that has all data: the one at the address to, or the first that has caught up (""). The
 // caller blocks all writes meanwhile.
-func (m *Member) HandOver(to string, patience time.Duration) error {
+func (m *Member) HandOver(to string, timeout time.Duration) error {
 	for begin := time.Now(); ; m.rest(5 * time.Millisecond) {
 		m.mu.Lock()
 		b, leads := m.node.Beacon(m.clock())
@@ -50,8 +50,8 @@ func (m *Member) HandOver(to string, patience time.Duration) error {
 			return fmt.Errorf("%s is not an in-sync replica that can be promoted", to)
 		case !fit:
 			return errNoReplica
-		case time.Since(begin) > patience:
-			return fmt.Errorf("no replica has caught up within %v", patience)
+		case time.Since(begin) > timeout:
+			return fmt.Errorf("no replica has caught up within %v", timeout)
 		}
 		select {
 		case <-m.quit:
@@ -82,7 +82,7 @@ func (m *Member) AskHandOver(to string) error {
 	case p.ID == m.id:
 		return m.o.Server.HandOver(to)
 	}
-	conn, _, err := m.dial(p.ID, control(p), false, patience)
+	conn, _, err := m.dial(p.ID, control(p), false, callTimeout)
 	if err != nil {
 		return err
 	}

@@ -38,9 +38,9 @@ func IsAuthError(err error) bool {
 	return errors.Is(err, errSecret) || errors.Is(err, errCertificate) || errors.As(err, &op) && op.Op == "remote error"
 }
 
-// guesses is the PBKDF2 iteration count: the cost of one guess at the secret for an attacker who has seen a certificate
-// derived from it.
-const guesses = 200_000
+// pbkdf2Iterations is the PBKDF2 iteration count: the cost of one guess at the secret for an attacker who has seen a
+// certificate derived from it.
+const pbkdf2Iterations = 200_000
 
 // The precomputed seed of clusters without a secret, which is public anyway. It saves more than half of a node's CPU
 // time at startup.
@@ -77,7 +77,7 @@ func seedOf(group, secret string) ([]byte, error) {
 }
 
 func stretch(group, secret string) ([]byte, error) {
-	return pbkdf2.Key(sha256.New, secret, []byte("cachesrv group "+group), guesses, ed25519.SeedSize)
+	return pbkdf2.Key(sha256.New, secret, []byte("cachesrv group "+group), pbkdf2Iterations, ed25519.SeedSize)
 }
 
 // SecretKeys makes keys from a secret that never changes. Only a peer that knows it can connect to the group or read

@@ -41,7 +41,7 @@ func TestMembersWithCertificates(t *testing.T) {
 	at := control(&group.Member{Host: first.o.Host, Port: first.o.Port})
 
 	stranger := func(keys *Keys) *Member {
-		return &Member{o: Options{Group: "g", Keys: keys, System: first.o.System}, door: first.door}
+		return &Member{o: Options{Group: "g", Keys: keys, System: first.o.System}, listener: first.listener}
 	}
 	another, _ := signed(t, foreign, own, testca.Leaf{Name: "stranger"})
 	expired, _ := signed(t, own, own, testca.Leaf{Name: "expired", Expired: true})
@@ -71,8 +71,8 @@ func TestMembersWithCertificates(t *testing.T) {
 	}
 }
 
-// TestCertificatesAreFollowed renews a member's certificate while it runs.
-func TestCertificatesAreFollowed(t *testing.T) {
+// TestCertificatesAreReloaded renews a member's certificate while it runs.
+func TestCertificatesAreReloaded(t *testing.T) {
 	ca := testca.New(t, "own")
 	keys, files := signed(t, ca, ca, testca.Leaf{Name: "old", Expired: true})
 	name := func() string {

@@ -47,7 +47,7 @@ func (m *Member) silent(s *group.State) (ids []string) {
 		all.Add(1)
 		m.start("search for members", func() {
 			defer all.Done()
-			conn, _, err := m.dial(o.ID, control(&o), false, patience/3)
+			conn, _, err := m.dial(o.ID, control(&o), false, callTimeout/3)
 			if err == nil {
 				_ = conn.Close()
 				return
@@ -90,7 +90,7 @@ func (m *Member) arrange() {
 		case o := <-m.silence:
 			f := o.Data.(raft.FailedHeartbeatObservation)
 			quiet.begin(string(f.PeerID), f.LastContact)
-			m.tellSilent(&quiet)
+			m.reportUnresponsive(&quiet)
 			continue
 		case <-t.C:
 		case <-m.seats:
@@ -100,7 +100,7 @@ func (m *Member) arrange() {
 			quiet.follow(m.Leader(), m.consensus.touched())
 			continue
 		}
-		m.tellSilent(&quiet)
+		m.reportUnresponsive(&quiet)
 		m.upgrade()
 		a := m.Agreed()
 		voters, stepped, err := m.consensus.arrange(a)
@@ -111,7 +111,7 @@ func (m *Member) arrange() {
 			wake(m.seats) // there may be more to do
 		default:
 			m.consensus.retire(a, voters)
-			m.lookAgain(a)
+			m.probeUnresponsive(a)
 		}
 	}
 }
@@ -143,8 +143,8 @@ func (m *Member) upgrade() {
 	m.upgraded = a
 }
 
-// lookAgain probes the members marked as unresponsive, and clears the mark of those that respond.
-func (m *Member) lookAgain(a Agreement) {
+// probeUnresponsive probes the members marked as unresponsive, and clears the mark of those that respond.
+func (m *Member) probeUnresponsive(a Agreement) {
 	for _, id := range absent(a) {
 		_, s := a.Group(id)
 		o := s.Find(id)

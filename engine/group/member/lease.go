@@ -14,8 +14,8 @@ const (
 	// forever is effectively unlimited, yet gives a representable time.
 	forever = 100 * 365 * 24 * time.Hour
 
-	// mostStep is how far the wall clock may jump ahead unnoticed. It is within the margin of group.Expiry.
-	mostStep = 250 * time.Millisecond
+	// maxClockStep is how far the wall clock may jump ahead unnoticed. It is within the margin of group.Expiry.
+	maxClockStep = 250 * time.Millisecond
 )
 
 // clockSkew is how far the wall clock is ahead of the member's monotonic clock, up to a constant.
@@ -29,7 +29,7 @@ func (m *Member) clockSkew(now time.Time) time.Duration {
 func (m *Member) checkClock() {
 	now := time.Now()
 	skew := m.clockSkew(now)
-	if skew-m.skew > mostStep {
+	if skew-m.skew > maxClockStep {
 		m.node.Suspended(m.clock())
 		m.jumped, m.behind = now, m.o.Patience != nil && m.o.Server != nil
 	}
@@ -135,7 +135,7 @@ func (m *Member) grant(q *grantRequest) (time.Duration, error) {
 	current := m.grants.term == term
 	m.mu.Unlock()
 	if !current { // an earlier leader may have committed a promotion
-		if err := m.consensus.await(m.consensus.raft.Barrier(2 * patience)); err != nil {
+		if err := m.consensus.await(m.consensus.raft.Barrier(2 * callTimeout)); err != nil {
 			return 0, err
 		}
 	}

@@ -104,36 +104,36 @@ type Member struct {
 	generation string    // see recover.go
 	upgraded   Agreement // the last state that upgrade has handled; owned by the arrange goroutine
 
-	mu        sync.Mutex   // guards what follows; under it only the server's lease methods are called: see publish
-	at        group.Member // its announced address
-	agreed    Agreement
-	group     string // the name of node's group
-	node      *group.Node
-	elections map[string]*group.Election // by group
-	busy      map[string]bool            // running background tasks: see once
-	leaving   bool                       // see Leave
-	again     bool                       // see TellAgain
-	beacons   map[string]bool            // members that heartbeats are being sent to
-	cut       bool                       // the primary's heartbeat connection has closed
-	probing   bool                       // watchPrimary is probing the primary
-	touched   time.Time                  // when this member last knew that there was a quorum
-	behind    bool                       // it was out of contact for so long that it may have been replaced: see catchUp
-	deserted  bool                       // the others have moved to a new log, and may have replaced it permanently
-	next      chan struct{}              // closed when obeyed advances
-	said      string                     // the last reason logged by say
-	skew      time.Duration              // of the wall clock against the monotonic one, at the last check
-	jumped    time.Time                  // when the wall clock last jumped ahead
-	sync      bool                       // Place.Sync at the last heartbeat
-	grants    grants                     // as the Raft leader
-	blocked   map[string]string          // as the Raft leader, by group: why its election cannot end
-	responded time.Time                  // when a replica that could become a successor last acknowledged a heartbeat
-	forced    time.Time                  // until when an operator's order to take over counts
-	stop      *group.Stop                // the last orderly stop of an earlier process as the primary
-	notice    *group.Stop                // see Stopped
-	seen      map[string]*group.Sighting // members that this process has been connected to
-	health    health
+	mu          sync.Mutex   // guards what follows; under it only the server's lease methods are called: see publish
+	at          group.Member // its announced address
+	agreed      Agreement
+	group       string // the name of node's group
+	node        *group.Node
+	elections   map[string]*group.Election // by group
+	busy        map[string]bool            // running background tasks: see once
+	leaving     bool                       // see Leave
+	again       bool                       // see TellAgain
+	heartbeats  map[string]bool            // members that heartbeats are being sent to
+	cut         bool                       // the primary's heartbeat connection has closed
+	probing     bool                       // watchPrimary is probing the primary
+	touched     time.Time                  // when this member last knew that there was a quorum
+	behind      bool                       // it was out of contact for so long that it may have been replaced: see catchUp
+	deserted    bool                       // the others have moved to a new log, and may have replaced it permanently
+	next        chan struct{}              // closed when applied advances
+	lastWarning string                     // the last reason logged by warnOnce
+	skew        time.Duration              // of the wall clock against the monotonic one, at the last check
+	jumped      time.Time                  // when the wall clock last jumped ahead
+	sync        bool                       // Place.Sync at the last heartbeat
+	grants      grants                     // as the Raft leader
+	blocked     map[string]string          // as the Raft leader, by group: why its election cannot end
+	responded   time.Time                  // when a replica that could become a successor last acknowledged a heartbeat
+	forced      time.Time                  // until when an operator's order to take over counts
+	stop        *group.Stop                // the last orderly stop of an earlier process as the primary
+	notice      *group.Stop                // see Stopped
+	seen        map[string]*group.Sighting // members that this process has been connected to
+	health      health
 
-	door      *door
+	listener  *controlListener
 	consensus *consensus
 
 	refused  atomic.Bool // another process has this member's id, so this one must not vote
@@ -144,7 +144,7 @@ type Member struct {
 	casts    casts
 	stops    atomic.Int64          // on the member's clock: when the server exits, even with a handover pending; 0: it is not stopping
 	index    atomic.Uint64         // of the latest entry that changed the state
-	obeyed   atomic.Uint64         // the index up to which the server has applied the log
+	applied  atomic.Uint64         // the index up to which the server has applied the log
 	silence  chan raft.Observation // failed Raft heartbeats
 
 	due   chan struct{} // wakes run
@@ -153,7 +153,7 @@ type Member struct {
 	turn  chan struct{} // wakes roles
 	quit  chan struct{}
 	alone chan struct{} // closed once the member's connections are closed
-	going sync.WaitGroup
+	tasks sync.WaitGroup
 }
 
 // tick is the polling interval of run while something is in progress, restTick in the steady state.
@@ -189,7 +189,7 @@ func Open(o Options) (*Member, error) {
 	}
 	m := &Member{
 		at: o.Member, agreed: o.Begin, elections: map[string]*group.Election{}, silence: make(chan raft.Observation, 16), casts: casts{to: map[string]*cast{}}, next: make(chan struct{}),
-		o: o, log: o.Log, boot: hex.EncodeToString(boot), started: time.Now(), busy: map[string]bool{}, beacons: map[string]bool{},
+		o: o, log: o.Log, boot: hex.EncodeToString(boot), started: time.Now(), busy: map[string]bool{}, heartbeats: map[string]bool{},
 		blocked: map[string]string{}, seen: map[string]*group.Sighting{}, grants: grants{expiry: map[string]time.Duration{}, fenced: map[string]bool{}},
 		due: make(chan struct{}, 1), vote: make(chan struct{}, 1), seats: make(chan struct{}, 1), turn: make(chan struct{}, 1), quit: make(chan struct{}), alone: make(chan struct{}),
 	}
@@ -223,18 +223,18 @@ func Open(o Options) (*Member, error) {
 		return nil, err
 	}
 	m.node = group.NewNode(m.id, m.boot, m.clock())
-	if m.door, err = openDoor(m); err != nil {
+	if m.listener, err = openListener(m); err != nil {
 		_ = files.Close()
 		return nil, err
 	}
 	if m.consensus, err = openConsensus(m, files); err != nil {
-		m.door.close()
+		m.listener.close()
 		_ = files.Close()
 		return nil, err
 	}
 	m.startRotation(files.Store)
-	m.door.open()
-	m.start("founding", m.consensus.hurry)
+	m.listener.open()
+	m.start("founding", m.consensus.electIfOnlyVoter)
 	m.start("member", m.run)
 	m.start("elections", m.lead)
 	m.start("voters", m.arrange)
@@ -249,10 +249,10 @@ func (m *Member) Close() {
 	if m.o.Server != nil {
 		m.o.Server.Lease(time.Time{})
 	}
-	m.door.close()
+	m.listener.close()
 	close(m.alone)
 	m.consensus.close()
-	m.going.Wait()
+	m.tasks.Wait()
 }
 
 func (m *Member) closing() bool {
@@ -267,9 +267,9 @@ func (m *Member) closing() bool {
 // start runs f in a goroutine; f must return after Close. After a panic a part of the member is missing, so it reports
 // a fault from then on.
 func (m *Member) start(name string, f func()) {
-	m.going.Add(1)
+	m.tasks.Add(1)
 	engine.Go(name, m.log, func() {
-		defer m.going.Done()
+		defer m.tasks.Done()
 		if engine.Catch(name, m.log, func() error { f(); return nil }) != nil {
 			m.panicked.Store(true)
 		}
@@ -390,7 +390,7 @@ func (m *Member) learn(a Agreement, index uint64) {
 	m.node.LearnAt(m.clock(), s)
 	m.publish()
 	m.mu.Unlock()
-	m.beat() // at once: run may be sleeping after its claim
+	m.startHeartbeats() // at once: run may be sleeping after its claim
 	wake(m.turn)
 	wake(m.due)
 	wake(m.vote)
@@ -457,7 +457,7 @@ func (m *Member) run() {
 		for _, c := range drops {
 			m.propose(c)
 		}
-		m.beat()
+		m.startHeartbeats()
 		m.watchPrimary()
 	}
 }

@@ -200,7 +200,7 @@ func TestTwoPrimariesInARow(t *testing.T) {
 }
 
 // A member closes even though its Raft futures will never resolve.
-func TestCloseLeavesDecisions(t *testing.T) {
+func TestCloseAbandonsPendingFutures(t *testing.T) {
 	r := newRig(t)
 	m := r.add(r.options(false))
 	r.until("the server takes writes", func() bool { return r.writer() == 0 })
@@ -245,7 +245,7 @@ func TestAllStopAtOnce(t *testing.T) {
 	}
 }
 
-func TestNobodyJoinsWithoutTheSecret(t *testing.T) {
+func TestJoiningRequiresTheSecret(t *testing.T) {
 	r := newRig(t)
 	first := r.add(r.options(false))
 	r.until("the first server takes writes", func() bool { return r.writer() == 0 })
@@ -294,14 +294,14 @@ func (deaf) Close() error             { return nil } // what was sent still arri
 
 // A primary that receives nothing from its replicas could have them dropped over an existing connection, leaving no
 // failover candidate.
-func TestWhoHearsNobodyIsNotObeyed(t *testing.T) {
+func TestOneWayPartitionBlocksRequests(t *testing.T) {
 	r := newRig(t)
 	first := r.add(r.options(false))
 	r.until("the first server takes writes", func() bool { return r.writer() == 0 })
 	second := r.add(r.options(false))
 	r.until("the second is in step", func() bool { return r.inStep(second.id) })
 	at := control(&first.o.Member)
-	conn, _, err := second.dial("", at, false, patience)
+	conn, _, err := second.dial("", at, false, callTimeout)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -342,7 +342,7 @@ func TestACopyIsRefused(t *testing.T) {
 	r.until("the second is in step", func() bool { return r.inStep(second.id) })
 	twin := r.add(copied)
 	r.until("the copy is refused", twin.refused.Load)
-	if conn, _, err := first.dial(second.id, control(&copied.Member), true, patience); err == nil {
+	if conn, _, err := first.dial(second.id, control(&copied.Member), true, callTimeout); err == nil {
 		_ = conn.Close()
 		t.Error("the copy takes part in the consensus")
 	}
@@ -354,7 +354,7 @@ func TestACopyIsRefused(t *testing.T) {
 }
 
 // A former member may be at its old address, with its old id, and have created another log.
-func TestWhoHasLeftIsNotTakenForAMember(t *testing.T) {
+func TestFormerMemberIsNotMistakenForAMember(t *testing.T) {
 	r := newRig(t)
 	o := r.options(false)
 	o.Begin = one{&group.State{}}
@@ -379,7 +379,7 @@ func TestWhoHasLeftIsNotTakenForAMember(t *testing.T) {
 }
 
 // Raft does not always notify a member of its removal. The member leaves as soon as the leader confirms it.
-func TestWhoIsNotToldLeaves(t *testing.T) {
+func TestUnnotifiedMemberLeaves(t *testing.T) {
 	r := newRig(t)
 	first := r.add(r.options(false))
 	r.until("the server takes writes", func() bool { return r.writer() == 0 })
@@ -417,7 +417,7 @@ func TestWhoIsNotToldLeaves(t *testing.T) {
 }
 
 // Members leave one by one, the Raft leader first. The rest always keep a quorum and the right number of voters.
-func TestAnyMemberMayGo(t *testing.T) {
+func TestAnyMemberMayLeave(t *testing.T) {
 	r := newRig(t)
 	r.add(r.options(false))
 	r.until("the first server takes writes", func() bool { return r.writer() == 0 })

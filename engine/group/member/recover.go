@@ -18,8 +18,8 @@ import (
 const (
 	keyGeneration = "generation"
 
-	// forcePatience is how long a takeover may take once there is a Raft leader.
-	forcePatience = 10 * time.Second
+	// forceTimeout is how long a takeover may take once there is a Raft leader.
+	forceTimeout = 10 * time.Second
 )
 
 var (
@@ -99,7 +99,7 @@ func (s *Membership) replace(change func(old *Member, o *Options) (reopen bool, 
 // rejoin discards the Raft log, and joins a generation of the group through one of its members.
 func (s *Membership) rejoin(generation, control string) {
 	m := s.Present()
-	for begin := time.Now(); m == nil && time.Since(begin) < patience; m = s.Present() { // it may still be opening
+	for begin := time.Now(); m == nil && time.Since(begin) < callTimeout; m = s.Present() { // it may still be opening
 		time.Sleep(fastTick)
 	}
 	if m == nil {
@@ -177,7 +177,7 @@ func (m *Member) Force() error {
 		}
 		m.log.Warn("Forcing this replica's promotion. Writes that it lacks are lost")
 	}
-	for until := time.Now().Add(forcePatience); time.Now().Before(until) && !m.closing(); m.rest(electionTick) {
+	for until := time.Now().Add(forceTimeout); time.Now().Before(until) && !m.closing(); m.rest(electionTick) {
 		m.mu.Lock()
 		done := m.node.Leads() || m.o.Server == nil && m.node.Joined()
 		if !done {
@@ -200,7 +200,7 @@ func (s *Membership) Depart() error {
 		return errNoMember
 	}
 	if m.State().Primary == m.id {
-		if !m.AwaitSuccessor(forcePatience) {
+		if !m.AwaitSuccessor(forceTimeout) {
 			return errLastCopy
 		}
 		if err := m.o.Server.HandOver(""); err != nil {
@@ -209,7 +209,7 @@ func (s *Membership) Depart() error {
 	}
 	m.Stopping(true) // it must not be promoted again meanwhile
 	forget := func() (err error) {
-		for begin := time.Now(); time.Since(begin) < forcePatience && !m.closing(); m.rest(electionTick) {
+		for begin := time.Now(); time.Since(begin) < forceTimeout && !m.closing(); m.rest(electionTick) {
 			switch s := m.State(); {
 			case s.Find(m.id) == nil:
 				return nil

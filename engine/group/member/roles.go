@@ -24,7 +24,7 @@ func (m *Member) roles() {
 		m.again = false
 		m.mu.Unlock()
 		if a == seen && !again {
-			m.obeys(index)
+			m.markApplied(index)
 			continue
 		}
 		if m.o.Changed != nil {
@@ -44,15 +44,15 @@ func (m *Member) roles() {
 			}
 		}
 		seen = a
-		m.obeys(index)
+		m.markApplied(index)
 	}
 }
 
-// obeys records the index that the server has applied, and wakes the waiters.
-func (m *Member) obeys(index uint64) {
+// markApplied records the index that the server has applied, and wakes the waiters.
+func (m *Member) markApplied(index uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.obeyed.Swap(index) != index {
+	if m.applied.Swap(index) != index {
 		close(m.next)
 		m.next = make(chan struct{})
 	}

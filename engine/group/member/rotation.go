@@ -159,12 +159,12 @@ func (r *rotation) confirm(o *group.Member, key ed25519.PublicKey) error {
 	if address == "" {
 		return errors.New("its address is unknown")
 	}
-	conn, _, err := r.m.dial(o.ID, address, false, patience)
+	conn, _, err := r.m.dial(o.ID, address, false, callTimeout)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	wrapped, _ := conn.(letGo)
+	wrapped, _ := conn.(trackedConn)
 	secure, ok := wrapped.Conn.(*tls.Conn)
 	if !ok {
 		return fmt.Errorf("a connection of type %T has no certificates", conn)

@@ -50,7 +50,7 @@ func TestRotationWaitsForEveryMember(t *testing.T) {
 	r.until("the rotation ends", func() bool {
 		return m.PreviousSecrets()+r.members[1].PreviousSecrets()+back.PreviousSecrets() == 0
 	})
-	stranger := &Member{o: m.o, door: m.door}
+	stranger := &Member{o: m.o, listener: m.listener}
 	stranger.o.Keys = must(SecretKeys("g", "a"))
 	if _, _, err := stranger.dial("", control(&m.o.Member), false, harness.Patience); !IsAuthError(err) {
 		t.Errorf("the old secret after the rotation: %v", err)

@@ -39,11 +39,11 @@ func (s *silences) begin(id string, heard time.Time) {
 
 // over returns, once each, the members whose silence has exceeded the timeout. answered returns when a member last
 // responded.
-func (s *silences) over(patience time.Duration, answered func(id string) time.Time) (ids []string) {
+func (s *silences) over(timeout time.Duration, answered func(id string) time.Time) (ids []string) {
 	for id, heard := range s.since {
 		if answered(id).After(heard) {
 			delete(s.since, id)
-		} else if time.Since(heard) >= patience*5/4 { // the member may date its last contact with the leader slightly later
+		} else if time.Since(heard) >= timeout*5/4 { // the member may date its last contact with the leader slightly later
 			delete(s.since, id)
 			ids = append(ids, id)
 		}
@@ -51,9 +51,9 @@ func (s *silences) over(patience time.Duration, answered func(id string) time.Ti
 	return ids
 }
 
-// tellSilent proposes marking those members as unresponsive. Raft reports failed heartbeats to a paused member only
+// reportUnresponsive proposes marking those members as unresponsive. Raft reports failed heartbeats to a paused member only
 // every few seconds, so this is also called periodically.
-func (m *Member) tellSilent(s *silences) {
+func (m *Member) reportUnresponsive(s *silences) {
 	if m.o.Patience == nil || !m.consensus.leads() {
 		return
 	}

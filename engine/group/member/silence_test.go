@@ -7,7 +7,7 @@ import (
 )
 
 func TestSilences(t *testing.T) {
-	const patience = 4 * time.Second // plus a quarter
+	const timeout = 4 * time.Second // plus a quarter
 	now := time.Now()
 	answered := map[string]time.Time{"talks": now}
 	var s silences
@@ -19,7 +19,7 @@ func TestSilences(t *testing.T) {
 	s.begin("still", now)
 	s.begin("late", now.Add(-2*time.Second))
 	over := func() []string {
-		return slices.Sorted(slices.Values(s.over(patience, func(id string) time.Time { return answered[id] })))
+		return slices.Sorted(slices.Values(s.over(timeout, func(id string) time.Time { return answered[id] })))
 	}
 	if got, want := over(), []string{"led", "still"}; !slices.Equal(got, want) {
 		t.Errorf("%q are silent instead of %q", got, want)

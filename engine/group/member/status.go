@@ -50,8 +50,8 @@ const panicked = "a background task has panicked; restart this server"
 const settle = 4 * time.Second
 
 // quorumLost reports whether this member has been without a Raft leader for some time. mu must not be held.
-func (m *Member) quorumLost(patience time.Duration) bool {
-	return !m.InTouch() && time.Since(m.Touched()) > patience && m.clock() > patience
+func (m *Member) quorumLost(timeout time.Duration) bool {
+	return !m.InTouch() && time.Since(m.Touched()) > timeout && m.clock() > timeout
 }
 
 // Status returns the member's status.
@@ -114,7 +114,7 @@ func (m *Member) logStatus() {
 	for m.rest(restTick); !m.closing(); m.rest(restTick) {
 		s := m.Status()
 		steady := s.Code == last.Code
-		// Only an election's reasons are worth a line each: the errors of attempts to join vary, and say logs them.
+		// Only an election's reasons are worth a line each: the errors of attempts to join vary, and warnOnce logs them.
 		repeated := s == logged || s.Code == logged.Code && s.Code != StatusNoPrimary
 		switch last = s; {
 		case s.Code == StatusOK && steady:

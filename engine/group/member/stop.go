@@ -35,7 +35,7 @@ func (m *Member) AwaitSuccessor(most time.Duration) bool {
 // Retire is called after a handover. If this member is the only voter, it waits briefly until the new primary has
 // taken that over too, since the new primary needs a Raft leader once this member is gone.
 func (m *Member) Retire() {
-	for begin := time.Now(); m.Votes() && m.Voters() < 3 && time.Since(begin) < 2*patience && !m.closing(); m.rest(fastTick) {
+	for begin := time.Now(); m.Votes() && m.Voters() < 3 && time.Since(begin) < 2*callTimeout && !m.closing(); m.rest(fastTick) {
 		if s := m.State(); s.Primary == m.id || s.Primary == "" {
 			return
 		}

@@ -13,27 +13,27 @@ import (
 )
 
 // Stream connects to another member, whose Options.Stream receives the other end and its purpose, what.
-func (m *Member) Stream(id, what string, patience time.Duration) (net.Conn, error) {
+func (m *Member) Stream(id, what string, timeout time.Duration) (net.Conn, error) {
 	_, s := m.Agreed().Group(id)
 	o := s.Find(id)
 	if o == nil {
 		return nil, fmt.Errorf("there is no member %s", id)
 	}
-	conn, _, err := m.connect(&greeting{Protocol: protocol, Version: m.o.Version, Group: m.o.Group, Within: m.within, To: id, Stream: what}, control(o), patience)
+	conn, _, err := m.connect(&greeting{Protocol: protocol, Version: m.o.Version, Group: m.o.Group, Within: m.within, To: id, Stream: what}, control(o), timeout)
 	return conn, err
 }
 
 // hand passes a stream to the server.
-func (d *door) hand(raw net.Conn, conn *tls.Conn, what string) {
+func (d *controlListener) hand(raw net.Conn, conn *tls.Conn, what string) {
 	if d.m.o.Stream == nil {
 		d.end(raw)
 		return
 	}
-	d.m.o.Stream(what, letGo{conn, func() { d.end(raw) }})
+	d.m.o.Stream(what, trackedConn{conn, func() { d.end(raw) }})
 }
 
 // CloseWrite shuts down the sending side of the connection.
-func (c letGo) CloseWrite() error {
+func (c trackedConn) CloseWrite() error {
 	if half, is := c.Conn.(*tls.Conn); is {
 		return half.CloseWrite()
 	}

@@ -20,13 +20,13 @@ import (
 // Everything but the type byte is MessagePack. This is wire-compatible with raft.NetworkTransport, which however has
 // half a megabyte of buffers per member, and needs more than one connection to each.
 type transport struct {
-	dial  func(to raft.ServerAddress, patience time.Duration) (net.Conn, error)
-	local func() raft.ServerAddress
-	quit  <-chan struct{}
-	asked chan raft.RPC                  // incoming requests for Raft
-	signs atomic.Pointer[func(raft.RPC)] // handles heartbeats, which must not queue behind requests that wait for the disk
-	led   led
-	lines pool[*line]
+	dial             func(to raft.ServerAddress, timeout time.Duration) (net.Conn, error)
+	local            func() raft.ServerAddress
+	quit             <-chan struct{}
+	asked            chan raft.RPC                  // incoming requests for Raft
+	heartbeatHandler atomic.Pointer[func(raft.RPC)] // handles heartbeats, which must not queue behind requests that wait for the disk
+	led              led
+	lines            pool[*line]
 }
 
 // line is a connection that carries requests in one direction.
@@ -39,8 +39,8 @@ type line struct {
 }
 
 const (
-	transportPatience = 2 * patience // for a reply, and for each piece of a snapshot
-	snapshotPiece     = 256 << 10    // bytes
+	transportTimeout = 2 * callTimeout // for a reply, and for each piece of a snapshot
+	snapshotPiece    = 256 << 10       // bytes
 )
 
 // The request types, sent as the first byte.
@@ -75,13 +75,13 @@ func (t *transport) call(to raft.ServerAddress, kind byte, request, reply any) e
 	for {
 		l, idle := t.lines.take(string(to))
 		if !idle {
-			conn, err := t.dial(to, transportPatience)
+			conn, err := t.dial(to, transportTimeout)
 			if err != nil {
 				return err
 			}
 			l = newLine(conn)
 		}
-		_ = l.SetDeadline(time.Now().Add(transportPatience))
+		_ = l.SetDeadline(time.Now().Add(transportTimeout))
 		refusal, err := l.call(kind, request, reply, nil)
 		if err == nil {
 			t.lines.giveBack(string(to), l)
@@ -161,8 +161,8 @@ func (t *transport) answer(l *line) error {
 	if s, is := q.Command.(*raft.InstallSnapshotRequest); is {
 		q.Reader = io.LimitReader(l.r, s.Size)
 	}
-	take := t.signs.Load()
-	if a, is := q.Command.(*raft.AppendEntriesRequest); is && isSign(a) && take != nil {
+	take := t.heartbeatHandler.Load()
+	if a, is := q.Command.(*raft.AppendEntriesRequest); is && isHeartbeat(a) && take != nil {
 		(*take)(q)
 	} else {
 		select {
@@ -189,8 +189,8 @@ func (t *transport) answer(l *line) error {
 	}
 }
 
-// isSign reports whether a request is a pure heartbeat.
-func isSign(q *raft.AppendEntriesRequest) bool {
+// isHeartbeat reports whether a request is a pure heartbeat.
+func isHeartbeat(q *raft.AppendEntriesRequest) bool {
 	return q.PrevLogEntry == 0 && q.PrevLogTerm == 0 && q.LeaderCommitIndex == 0 && len(q.Entries) == 0
 }
 
@@ -200,7 +200,7 @@ func (t *transport) Consumer() <-chan raft.RPC                                { 
 func (t *transport) LocalAddr() raft.ServerAddress                            { return t.local() }
 func (t *transport) EncodePeer(_ raft.ServerID, at raft.ServerAddress) []byte { return []byte(at) }
 func (t *transport) DecodePeer(at []byte) raft.ServerAddress                  { return raft.ServerAddress(at) }
-func (t *transport) SetHeartbeatHandler(take func(raft.RPC))                  { t.signs.Store(&take) }
+func (t *transport) SetHeartbeatHandler(take func(raft.RPC))                  { t.heartbeatHandler.Store(&take) }
 
 // AppendEntriesPipeline is not supported: entries are rare, and those that arrive while others are in flight are
 // batched.
@@ -226,12 +226,12 @@ func (t *transport) TimeoutNow(_ raft.ServerID, to raft.ServerAddress, q *raft.T
 
 // InstallSnapshot uses a dedicated connection, since the peer may not have read all of a snapshot that it rejects.
 func (t *transport) InstallSnapshot(_ raft.ServerID, to raft.ServerAddress, q *raft.InstallSnapshotRequest, r *raft.InstallSnapshotResponse, data io.Reader) error {
-	conn, err := t.dial(to, transportPatience)
+	conn, err := t.dial(to, transportTimeout)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(transportPatience * time.Duration(1+q.Size/snapshotPiece)))
+	_ = conn.SetDeadline(time.Now().Add(transportTimeout * time.Duration(1+q.Size/snapshotPiece)))
 	refusal, err := newLine(conn).call(installSnapshot, q, r, data)
 	return errors.Join(refusal, err)
 }

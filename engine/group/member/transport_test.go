@@ -17,8 +17,8 @@ import (
 // layer adapts a plain listener to raft.NetworkTransport.
 type layer struct{ net.Listener }
 
-func (layer) Dial(to raft.ServerAddress, patience time.Duration) (net.Conn, error) {
-	return net.DialTimeout("tcp", string(to), patience)
+func (layer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+	return net.DialTimeout("tcp", string(to), timeout)
 }
 
 func listen(t *testing.T) net.Listener {
@@ -55,7 +55,7 @@ type side interface {
 	raft.WithPreVote
 }
 
-func TestTransportSpeaksAsRaftsOwn(t *testing.T) {
+func TestTransportIsCompatibleWithNetworkTransport(t *testing.T) {
 	theirs := raft.NewNetworkTransport(layer{listen(t)}, 2, time.Minute, io.Discard)
 	t.Cleanup(func() { _ = theirs.Close() })
 	for name, pair := range map[string][2]side{"ours asks": {ours(t), theirs}, "theirs asks": {theirs, ours(t)}, "both ours": {ours(t), ours(t)}} {
@@ -76,8 +76,8 @@ func converse(t *testing.T, from, to side) {
 	state := bytes.Repeat([]byte("a state"), 50_000)
 	snapshot := &raft.InstallSnapshotRequest{RPCHeader: about, Term: 8, LastLogIndex: 9, Configuration: []byte("who"), Size: int64(len(state))}
 
-	signs := make(chan raft.RPC, 1)
-	to.SetHeartbeatHandler(func(q raft.RPC) { signs <- q })
+	heartbeatHandler := make(chan raft.RPC, 1)
+	to.SetHeartbeatHandler(func(q raft.RPC) { heartbeatHandler <- q })
 	id, address := raft.ServerID("two"), to.LocalAddr()
 	for _, c := range []struct {
 		request, reply, got any
@@ -111,7 +111,7 @@ func converse(t *testing.T, from, to side) {
 				if c.request == sign {
 					t.Error("a sign of life waits behind other requests")
 				}
-			case q = <-signs:
+			case q = <-heartbeatHandler:
 			case <-time.After(time.Minute):
 				t.Fatalf("%T does not arrive", c.request)
 			}

@@ -54,9 +54,9 @@ func nextStep(servers []raft.Server, members []group.Member, voters []string, se
 	return step{}, false
 }
 
-// affordable returns s, or the step that must precede it to keep a quorum of responsive voters: an unresponsive voter
+// keepQuorum returns s, or the step that must precede it to keep a quorum of responsive voters: an unresponsive voter
 // is demoted before a responsive one.
-func affordable(s step, now []string, answers func(id string) bool) step {
+func keepQuorum(s step, now []string, answers func(id string) bool) step {
 	id := string(s.id)
 	if s.what == raft.AddVoter || s.what == raft.AddNonvoter || !slices.Contains(now, id) || !answers(id) {
 		return s
@@ -90,7 +90,7 @@ func (c *consensus) plan(a Agreement) (p plan, err error) {
 	if err := f.Error(); err != nil {
 		return p, err
 	}
-	members, servers := c.byAnswer(a.Members()), f.Configuration().Servers
+	members, servers := c.responsiveFirst(a.Members()), f.Configuration().Servers
 	if len(members) == 0 {
 		return p, nil
 	}
@@ -116,7 +116,7 @@ func (c *consensus) plan(a Agreement) (p plan, err error) {
 		p.next, p.more = nextStep(servers, members, p.voters, c.m.id)
 	}
 	if p.more {
-		p.next = affordable(p.next, now, c.heard)
+		p.next = keepQuorum(p.next, now, c.heard)
 	}
 	return p, nil
 }
@@ -130,10 +130,10 @@ func (c *consensus) arrange(a Agreement) (voters []string, stepped bool, err err
 	}
 	// A new leader may not have applied the whole log yet, and would remove members that joined later.
 	begin := time.Now()
-	if err := c.await(c.raft.Barrier(2 * patience)); err != nil {
+	if err := c.await(c.raft.Barrier(2 * callTimeout)); err != nil {
 		return p.voters, false, err
 	}
-	c.rollCall(begin)
+	c.awaitVoterAcks(begin)
 	if p, err = c.plan(c.m.Agreed()); err != nil || !p.more {
 		return p.voters, false, err
 	}
@@ -141,20 +141,20 @@ func (c *consensus) arrange(a Agreement) (voters []string, stepped bool, err err
 	var change raft.IndexFuture
 	switch s.what {
 	case raft.AddVoter:
-		change = c.raft.AddVoter(s.id, s.at, p.index, 2*patience)
+		change = c.raft.AddVoter(s.id, s.at, p.index, 2*callTimeout)
 	case raft.AddNonvoter:
-		change = c.raft.AddNonvoter(s.id, s.at, p.index, 2*patience)
+		change = c.raft.AddNonvoter(s.id, s.at, p.index, 2*callTimeout)
 	case raft.DemoteVoter:
-		change = c.raft.DemoteVoter(s.id, p.index, 2*patience)
+		change = c.raft.DemoteVoter(s.id, p.index, 2*callTimeout)
 	default:
-		change = c.raft.RemoveServer(s.id, p.index, 2*patience)
+		change = c.raft.RemoveServer(s.id, p.index, 2*callTimeout)
 	}
 	return p.voters, true, c.await(change)
 }
 
-// rollCall returns when every voter has acknowledged a request sent after since, or counts as unresponsive. Otherwise a
-// voter that has just failed would be counted on when another is demoted, which could cost the quorum.
-func (c *consensus) rollCall(since time.Time) {
+// awaitVoterAcks returns when every voter has acknowledged a request sent after since, or counts as unresponsive.
+// Otherwise a voter that has just failed would be counted on when another is demoted, which could cost the quorum.
+func (c *consensus) awaitVoterAcks(since time.Time) {
 	for _, s := range c.servers() {
 		for s.Suffrage == raft.Voter && string(s.ID) != c.m.id && c.heard(string(s.ID)) && c.wire.confirmed(s.ID).Before(since) && !c.m.closing() {
 			c.m.rest(fastTick)
@@ -167,8 +167,8 @@ func (c *consensus) heard(id string) bool {
 	return id == c.m.id || time.Since(c.wire.confirmed(raft.ServerID(id))) < 2*raftTimeout
 }
 
-// byAnswer sorts unresponsive members last: of two equal candidates, the first becomes a voter.
-func (c *consensus) byAnswer(members []group.Member) (list []group.Member) {
+// responsiveFirst sorts unresponsive members last: of two equal candidates, the first becomes a voter.
+func (c *consensus) responsiveFirst(members []group.Member) (list []group.Member) {
 	var silent []group.Member
 	for _, m := range members {
 		if c.heard(m.ID) {
@@ -225,8 +225,8 @@ func (c *consensus) keepsUp(m *group.Member) bool {
 	}
 	defer conn.Close()
 	certain := c.raft.CommitIndex()
-	for begin := time.Now(); time.Since(begin) < patience && !c.m.closing(); c.m.rest(fastTick) {
-		if r, err := call(conn, &request{Log: true}, patience); err != nil || r.Index >= certain {
+	for begin := time.Now(); time.Since(begin) < callTimeout && !c.m.closing(); c.m.rest(fastTick) {
+		if r, err := call(conn, &request{Log: true}, callTimeout); err != nil || r.Index >= certain {
 			return err == nil
 		}
 	}

@@ -64,7 +64,7 @@ func TestStepsToVoters(t *testing.T) {
 }
 
 // Members leave one by one while some are unresponsive, and the rest always keep a quorum.
-func TestVotesThatAreLeft(t *testing.T) {
+func TestRemovalsKeepAQuorum(t *testing.T) {
 	for _, c := range []struct{ voters, silent, leave int }{{5, 2, 2}, {5, 1, 3}, {3, 1, 1}, {5, 0, 4}} {
 		var now []string
 		for i := range c.voters {
@@ -73,7 +73,7 @@ func TestVotesThatAreLeft(t *testing.T) {
 		answers := func(id string) bool { return !slices.Contains([]string{"m0", "m1"}[:c.silent], id) }
 		for leave := c.leave; leave > 0; {
 			goes := now[len(now)-1]
-			s := affordable(step{what: raft.RemoveServer, id: raft.ServerID(goes)}, now, answers)
+			s := keepQuorum(step{what: raft.RemoveServer, id: raft.ServerID(goes)}, now, answers)
 			if now = slices.DeleteFunc(now, func(id string) bool { return id == string(s.id) }); string(s.id) == goes {
 				leave--
 			}

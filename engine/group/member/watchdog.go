@@ -13,8 +13,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine"
 )
 
-// mostHang is how long a write to the log may take.
-const mostHang = 5 * time.Second
+// diskTimeout is how long a write to the log may take.
+const diskTimeout = 5 * time.Second
 
 // watched is a log whose writes time out. A Raft leader that is blocked on its disk keeps sending heartbeats, so it
 // would stay the leader forever while the group commits nothing. The error makes it step down, and another member is
@@ -50,12 +50,12 @@ func (w *watched) StoreLogs(entries []*raft.Log) error {
 		w.log.Info("The disk responds again; this member votes again", "error", err)
 		w.hangs.Store(false)
 	})
-	patience := time.NewTimer(w.most)
-	defer patience.Stop()
+	timer := time.NewTimer(w.most)
+	defer timer.Stop()
 	select {
 	case err := <-done:
 		return err
-	case <-patience.C:
+	case <-timer.C:
 	}
 	if !settled.CompareAndSwap(false, true) {
 		return <-done

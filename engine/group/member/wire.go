@@ -28,16 +28,16 @@ type wire struct {
 }
 
 func newWire(m *Member) *wire {
-	dial := func(to raft.ServerAddress, patience time.Duration) (net.Conn, error) {
+	dial := func(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 		if m.refused.Load() {
 			return nil, errTwin
 		}
 		id, should, _ := strings.Cut(string(to), "@")
 		at := m.met.find(id, should)
-		conn, w, err := m.dial(id, at, true, patience)
+		conn, w, err := m.dial(id, at, true, timeout)
 		if err != nil && at != should && !slow(w, err) {
 			m.met.miss(id, at)
-			conn, _, err = m.dial(id, should, true, patience)
+			conn, _, err = m.dial(id, should, true, timeout)
 		}
 		return conn, err
 	}
@@ -73,7 +73,7 @@ func (w *wire) AppendEntries(id raft.ServerID, at raft.ServerAddress, q *raft.Ap
 		}
 		w.mu.Unlock()
 	}
-	sign := isSign(q)
+	sign := isHeartbeat(q)
 	switch {
 	case sign && err == nil:
 		w.mu.Lock()

@@ -76,7 +76,7 @@ func (m *Member) Deposed() (last time.Time, known bool) {
 	for _, s := range servers {
 		if s.Suffrage == raft.Voter {
 			votes++
-			m.start("search for other leaders", func() { answers <- m.unled(s, term) })
+			m.start("search for other leaders", func() { answers <- m.lastEarlierLeader(s, term) })
 		}
 	}
 	for range votes {
@@ -98,8 +98,9 @@ func (m *Member) Deposed() (last time.Time, known bool) {
 	return last, false
 }
 
-// unled returns when a member last acknowledged a leader before this one, which leads in term; zero if that is unknown.
-func (m *Member) unled(s raft.Server, term uint64) time.Time {
+// lastEarlierLeader returns when a member last acknowledged a leader before this one, which leads in term; zero if that
+// is unknown.
+func (m *Member) lastEarlierLeader(s raft.Server, term uint64) time.Time {
 	if string(s.ID) == m.id {
 		own := &m.consensus.wire.led
 		own.acknowledge(term, time.Time{})

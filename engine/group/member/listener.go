@@ -65,14 +65,14 @@ type welcome struct {
 	Stop       *group.Stop `json:",omitempty"`
 }
 
-// patience is the timeout for another member's greeting or reply.
-const patience = time.Second
+// callTimeout is the timeout for another member's greeting or reply.
+const callTimeout = time.Second
 
-// mostGreeting caps the timeout of a greeting, even for calls whose reply may take longer.
-const mostGreeting = 2 * patience
+// maxGreetingTimeout caps the timeout of a greeting, even for calls whose reply may take longer.
+const maxGreetingTimeout = 2 * callTimeout
 
-// door owns the control port's listeners and tracks all control connections.
-type door struct {
+// controlListener owns the control port's listeners and tracks all control connections.
+type controlListener struct {
 	m     *Member
 	port  int
 	lists []net.Listener
@@ -91,9 +91,9 @@ type Link struct {
 
 // Links returns the open connections, except those whose peer is not identified.
 func (m *Member) Links() (list []Link) {
-	m.door.mu.Lock()
-	defer m.door.mu.Unlock()
-	for _, l := range m.door.conns {
+	m.listener.mu.Lock()
+	defer m.listener.mu.Unlock()
+	for _, l := range m.listener.conns {
 		if l.Peer != "" && l.Peer != m.id {
 			list = append(list, *l)
 		}
@@ -102,9 +102,9 @@ func (m *Member) Links() (list []Link) {
 	return list
 }
 
-// openDoor binds the control port, but accepts no connections yet.
-func openDoor(m *Member) (*door, error) {
-	d := &door{m: m, port: m.o.Door, conns: map[net.Conn]*Link{}}
+// openListener binds the control port, but accepts no connections yet.
+func openListener(m *Member) (*controlListener, error) {
+	d := &controlListener{m: m, port: m.o.Door, conns: map[net.Conn]*Link{}}
 	if d.port == 0 {
 		d.port = ControlPort(m.o.Port)
 	}
@@ -127,13 +127,13 @@ func openDoor(m *Member) (*door, error) {
 	return d, nil
 }
 
-func (d *door) open() {
+func (d *controlListener) open() {
 	for _, l := range d.lists {
 		d.m.start("control port", func() { d.accept(l) })
 	}
 }
 
-func (d *door) accept(l net.Listener) {
+func (d *controlListener) accept(l net.Listener) {
 	for {
 		conn, err := l.Accept()
 		switch {
@@ -149,21 +149,21 @@ func (d *door) accept(l net.Listener) {
 
 // keep tracks an incoming or outgoing connection, so that it is closed with the member. It returns false if the member
 // is closed already.
-func (d *door) keep(conn net.Conn, peer string, incoming bool) bool {
+func (d *controlListener) keep(conn net.Conn, peer string, incoming bool) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.conns[conn] = &Link{peer, incoming, time.Now()}
 	return !d.shut
 }
 
-func (d *door) end(conn net.Conn) {
+func (d *controlListener) end(conn net.Conn) {
 	_ = conn.Close()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	delete(d.conns, conn)
 }
 
-func (d *door) close() {
+func (d *controlListener) close() {
 	for _, l := range d.lists {
 		_ = l.Close()
 	}
@@ -176,13 +176,13 @@ func (d *door) close() {
 }
 
 // greet runs the handshake of an incoming connection, and then serves it or rejects it with a reason.
-func (d *door) greet(raw net.Conn) {
+func (d *controlListener) greet(raw net.Conn) {
 	m := d.m
 	if !d.keep(raw, "", true) {
 		d.end(raw)
 		return
 	}
-	_ = raw.SetDeadline(time.Now().Add(patience))
+	_ = raw.SetDeadline(time.Now().Add(callTimeout))
 	conn := tls.Server(raw, m.o.Keys.Accept)
 	var g greeting
 	if err := read(conn, &g); err != nil {
@@ -229,13 +229,13 @@ func (d *door) greet(raw net.Conn) {
 	}
 }
 
-// letGo is a connection with a callback on Close.
-type letGo struct {
+// trackedConn is a connection with a callback on Close.
+type trackedConn struct {
 	net.Conn
 	closed func()
 }
 
-func (c letGo) Close() error {
+func (c trackedConn) Close() error {
 	err := c.Conn.Close()
 	c.closed()
 	return err
@@ -268,24 +268,24 @@ var errOther = errors.New("another member is at this address")
 
 // dial connects to the member with an id ("": any) at a control address. The welcome comes from the member that
 // responded, even if that is a different one.
-func (m *Member) dial(to, address string, raft bool, patience time.Duration) (net.Conn, *welcome, error) {
-	return m.connect(&greeting{Protocol: protocol, Version: m.o.Version, Group: m.o.Group, Within: m.within, To: to, Raft: raft}, address, patience)
+func (m *Member) dial(to, address string, raft bool, timeout time.Duration) (net.Conn, *welcome, error) {
+	return m.connect(&greeting{Protocol: protocol, Version: m.o.Version, Group: m.o.Group, Within: m.within, To: to, Raft: raft}, address, timeout)
 }
 
-func (m *Member) connect(g *greeting, address string, patience time.Duration) (net.Conn, *welcome, error) {
-	g.From, g.Boot, g.Door = m.id, m.boot, m.door.port
+func (m *Member) connect(g *greeting, address string, timeout time.Duration) (net.Conn, *welcome, error) {
+	g.From, g.Boot, g.Door = m.id, m.boot, m.listener.port
 	g.Level, g.Generation, g.Stop = group.Level, m.generation, m.stopNotice()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	raw, err := m.o.System.Dial(ctx, "", address)
 	if err != nil {
 		return nil, nil, err
 	}
-	if !m.door.keep(raw, g.To, false) {
-		m.door.end(raw)
+	if !m.listener.keep(raw, g.To, false) {
+		m.listener.end(raw)
 		return nil, nil, errClosing
 	}
-	_ = raw.SetDeadline(time.Now().Add(patience))
+	_ = raw.SetDeadline(time.Now().Add(timeout))
 	conn := tls.Client(raw, m.o.Keys.Dial)
 	w := &welcome{}
 	if err = write(conn, g); err == nil {
@@ -306,11 +306,11 @@ func (m *Member) connect(g *greeting, address string, patience time.Duration) (n
 		err = errors.New(w.Error)
 	}
 	if err != nil {
-		m.door.end(raw)
+		m.listener.end(raw)
 		return nil, w, err
 	}
 	_ = raw.SetDeadline(time.Time{})
-	return letGo{conn, func() { m.door.end(raw) }}, w, nil
+	return trackedConn{conn, func() { m.listener.end(raw) }}, w, nil
 }
 
 // desert records that other members have moved to a new log. This member accepts no more writes, regardless of which
@@ -338,8 +338,8 @@ func control(o *group.Member) string {
 	return net.JoinHostPort(o.Host, strconv.Itoa(port))
 }
 
-// mostMessage is the size limit of a message. A group's state takes a few hundred bytes per member.
-const mostMessage = 1 << 20
+// maxMessageSize is the size limit of a message. A group's state takes a few hundred bytes per member.
+const maxMessageSize = 1 << 20
 
 // write sends a message as JSON, after a four-byte length.
 func write(w io.Writer, message any) error {
@@ -357,7 +357,7 @@ func read(r io.Reader, message any) error {
 		return err
 	}
 	n := int64(binary.BigEndian.Uint32(head[:]))
-	if n > mostMessage {
+	if n > maxMessageSize {
 		return fmt.Errorf("a message of %d bytes", n)
 	}
 	text, err := io.ReadAll(io.LimitReader(r, n)) // allocates only as data arrives

@@ -8,7 +8,7 @@ import (
 )
 
 // A new leader knows a tight upper bound of the time at which any earlier leader was last confirmed.
-func TestLeadersFollowEachOther(t *testing.T) {
+func TestDeposedBoundsEarlierLeaders(t *testing.T) {
 	r := newRig(t)
 	for range 3 {
 		r.add(r.options(true))

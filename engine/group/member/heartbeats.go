@@ -11,11 +11,11 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group"
 )
 
-// astray is how long an in-sync replica may be without the replication stream: promoting it would lose all writes
+// maxStreamGap is how long an in-sync replica may be without the replication stream: promoting it would lose all writes
 // since. One that stays in sync across a promotion gets only reconnect, since synchronous replies wait for it.
 const (
-	astray    = 5 * time.Second
-	reconnect = time.Second
+	maxStreamGap = 5 * time.Second
+	reconnect    = time.Second
 )
 
 // acknowledge responds to a heartbeat.
@@ -47,8 +47,8 @@ func (m *Member) place() Place {
 	return p
 }
 
-// beat starts sending heartbeats to every other server, if this one is the primary.
-func (m *Member) beat() {
+// startHeartbeats starts sending heartbeats to every other server, if this one is the primary.
+func (m *Member) startHeartbeats() {
 	m.requestGrants()
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -56,16 +56,16 @@ func (m *Member) beat() {
 		return
 	}
 	for _, o := range m.node.State().Members {
-		if !o.Arbiter && o.ID != m.id && !m.beacons[o.ID] {
-			m.beacons[o.ID] = true
-			m.start("beacon", func() { m.beaconTo(o.ID) })
+		if !o.Arbiter && o.ID != m.id && !m.heartbeats[o.ID] {
+			m.heartbeats[o.ID] = true
+			m.start("beacon", func() { m.sendHeartbeats(o.ID) })
 		}
 	}
 }
 
-// beaconTo sends heartbeats to a server while that is a member and this one is the primary. The first ones are sent in
+// sendHeartbeats sends heartbeats to a server while that is a member and this one is the primary. The first ones are sent in
 // quick succession: a new primary has no failover candidate until a replica is in sync with it.
-func (m *Member) beaconTo(id string) {
+func (m *Member) sendHeartbeats(id string) {
 	var conn net.Conn
 	defer func() {
 		if conn != nil {
@@ -85,13 +85,13 @@ func (m *Member) beaconTo(id string) {
 		b, leads := m.node.Beacon(m.clock())
 		o := m.node.State().Find(id)
 		if !leads || o == nil {
-			delete(m.beacons, id)
+			delete(m.heartbeats, id)
 			m.mu.Unlock()
 			return
 		}
 		m.mu.Unlock()
 		if b.Term != term {
-			term, followed, before, pause = b.Term, time.Now().Add(reconnect-astray), 0, fastTick
+			term, followed, before, pause = b.Term, time.Now().Add(reconnect-maxStreamGap), 0, fastTick
 			t.Reset(pause)
 		}
 		if conn == nil {
@@ -106,7 +106,7 @@ func (m *Member) beaconTo(id string) {
 			b.Sent, b.Short, m.sync = m.clock(), place.Sync && slow < 2, place.Sync
 			unleased := m.node.Until() <= b.Sent
 			m.mu.Unlock()
-			r, err := call(conn, &request{Beacon: &b, Unleased: unleased}, patience)
+			r, err := call(conn, &request{Beacon: &b, Unleased: unleased}, callTimeout)
 			if slow++; err != nil || m.clock()-b.Sent <= group.ShortLease/4 {
 				slow = 0
 			}
@@ -156,7 +156,7 @@ func (m *Member) acknowledged(id string, b group.Beacon, r *reply, behind time.D
 	case !r.Acknowledged:
 		m.node.Unbind(id)
 		c = m.node.Overrule(id, r.Renounced)
-	case behind > astray:
+	case behind > maxStreamGap:
 		m.node.Unbind(id)
 		c = m.node.Drop(id)
 	case behind < group.BeaconPeriod:
@@ -196,7 +196,7 @@ const (
 // reach connects to a member. A refusal from another named machine proves nothing: those connections go through a
 // proxy, which may be what has exited.
 func (m *Member) reach(o *group.Member) (net.Conn, fate) {
-	conn, w, err := m.dial(o.ID, control(o), false, patience)
+	conn, w, err := m.dial(o.ID, control(o), false, callTimeout)
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED) && o.Machine == m.At().Machine:
 		if m.o.System.Vacant(control(o)) {
