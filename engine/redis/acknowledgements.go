@@ -1,4 +1,4 @@
-// Acknowledgements: clients that wait until what they wrote is somewhere else, or safe (WAIT, WAITAOF).
+// Clients that wait until their writes are replicated or durable (WAIT, WAITAOF).
 
 package redis
 
@@ -10,25 +10,26 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
-// acks counts who has the stream up to a position.
+// acks counts the copies of the stream that have reached an offset.
 type acks struct{ local, replicas int64 }
 
-// ackWait is a client that waits for some.
+// ackWait is a client that waits for acknowledgements.
 type ackWait struct {
 	need acks
-	safe bool   // on their disks
-	pos  uint64 // what they are to have
+	safe bool   // counts only fsynced copies
+	pos  uint64 // the offset to acknowledge
 	b    *blocked
-	turn uint64 // of its waits
+	turn uint64 // identifies this wait among the client's waits
 }
 
-// ackWaits are the clients in WAIT and WAITAOF, and some that were.
+// ackWaits lists the clients in WAIT and WAITAOF. It may still contain finished waits.
 type ackWaits struct {
-	mu   sync.Mutex // guards list; held while nothing else is locked
+	mu   sync.Mutex // guards list; a leaf lock
 	list []ackWait
 }
 
-// add takes a wait in. The list grows only once those that are over have left it: nobody may ever acknowledge what they waited for.
+// add registers a wait. It prunes finished waits before the list grows, because their offsets may never be
+// acknowledged.
 func (w *ackWaits) add(one ackWait) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -39,7 +40,7 @@ func (w *ackWaits) add(one ackWait) {
 	w.list = append(w.list, one)
 }
 
-// tidy drops the waits that are over. mu is held.
+// tidy drops finished waits. The caller holds mu.
 func (w *ackWaits) tidy() { w.list = slices.DeleteFunc(w.list, ackWait.over) }
 
 func (a acks) enough(need acks) bool { return a.local >= need.local && a.replicas >= need.replicas }
@@ -50,7 +51,7 @@ func (a acks) appendTo(out []byte) []byte {
 	return resp.AppendInt(resp.AppendInt(out, a.local), a.replicas)
 }
 
-// acks counts who has a position, or has it on disk.
+// acks counts the copies that have reached pos; with safe, those that have fsynced it.
 func (e *Engine) acks(pos uint64, safe bool) (n acks) {
 	if safe {
 		n.local = int64(min(1, e.repl.Changes.Acknowledged(changelog.File, pos, true)))
@@ -59,7 +60,7 @@ func (e *Engine) acks(pos uint64, safe bool) (n acks) {
 	return n
 }
 
-// lastChange is the position of the last thing that the client has changed.
+// lastChange returns the offset of the client's last write.
 func (c *client) lastChange() uint64 {
 	if c.Tx.Recorded() {
 		c.holdReplies()
@@ -67,7 +68,7 @@ func (c *client) lastChange() uint64 {
 	return c.logged
 }
 
-// awaitAcks blocks the client until there are enough, and has the replicas say at once what they have.
+// awaitAcks blocks the client until it has enough acknowledgements, and requests an immediate ACK from the replicas.
 func (c *client) awaitAcks(need acks, safe bool, ms int64) {
 	c.block(ms, "")
 	b, r := c.waiter(), &c.e.repl.Primary
@@ -76,13 +77,13 @@ func (c *client) awaitAcks(need acks, safe bool, ms int64) {
 	if need.replicas > 0 {
 		r.RequestAcks(w.pos)
 	}
-	w.try(c.e) // they may have come meanwhile
+	w.try(c.e) // the acknowledgements may have arrived meanwhile
 }
 
-// over tells that the client waits no more.
+// over reports whether the wait has ended.
 func (w ackWait) over() bool { return w.b.turn.Load() != w.turn || w.b.Over() }
 
-// try ends the wait if there are enough, or never will be.
+// try ends the wait if it has enough acknowledgements or can never get them.
 func (w ackWait) try(e *Engine) {
 	unkept := w.need.local > 0 && !e.settings.Bool("appendonly")
 	if !unkept && !e.acks(w.pos, w.safe).enough(w.need) || !w.end() {
@@ -96,7 +97,7 @@ func (w ackWait) try(e *Engine) {
 	w.b.resume()
 }
 
-// end is blocked.end for this wait alone: its time may be up, and the client in the next one.
+// end is blocked.end for this wait only: it may have timed out, and the client may be in its next wait.
 func (w ackWait) end() bool {
 	if w.over() || !w.b.Hold() {
 		return false
@@ -110,7 +111,7 @@ func (w ackWait) end() bool {
 	return true
 }
 
-// acknowledged ends the waits of those that have enough by now.
+// acknowledged unblocks the clients that now have enough acknowledgements.
 func (e *Engine) acknowledged() {
 	e.ackWaits.mu.Lock()
 	e.ackWaits.tidy()

@@ -1,4 +1,4 @@
-// Applier: runs commands that were recorded elsewhere: in a log, by a primary, by the owner of a slot.
+// Applier: executes recorded commands from an append-only file, a primary, or the source of a slot migration.
 
 package redis
 
@@ -15,43 +15,46 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
-// Applier takes a stream of recorded commands, as bytes (Feed) or cut into commands (Run), and does to the data what they did where they were recorded. Others may be
-// served meanwhile: for them a command is one step, and so is all between MULTI and EXEC. Nothing expires and nothing is evicted by itself for it, since
-// the stream says what went. It belongs to one goroutine.
+// Applier replays a stream of recorded commands, given as bytes (Feed) or already parsed (Run), with the same effect on
+// the data as where they were recorded. Clients may be served concurrently: each command is atomic for them, and so is
+// everything between MULTI and EXEC. It triggers neither expiry nor eviction, because the stream contains those
+// deletions. It belongs to one goroutine.
 //
-// Positions count the bytes of the stream.
+// Positions are byte offsets in the stream.
 type Applier struct {
 	replay.Result
 
-	// Unknown is told of commands that are not known here, which are then left out; nil: they end the stream.
+	// Unknown is called for unknown commands, which are then skipped. If it is nil, they end the stream.
 	Unknown func(at int64, why error)
 
-	// Wrong is told of commands that end with an error. It may be nil.
+	// Wrong is called for commands that return an error. It may be nil.
 	Wrong func(at int64, name string, why error)
 
 	// Strict makes any command that fails end the stream. Applied then stays before it, or before its transaction.
 	Strict bool
 
-	// Seen is told of the commands that are not about data, such as PING and REPLCONF GETACK, when all before them is done. It may be nil.
+	// Seen is called for non-data commands, such as PING and REPLCONF GETACK, once everything before them has been
+	// applied. It may be nil.
 	Seen func(words [][]byte)
 
-	// Idle is told of pieces of the stream that changed no data: those commands, and messages. It may be nil.
+	// Idle is called for ranges of the stream that changed no data: non-data commands and Pub/Sub messages. It may be
+	// nil.
 	Idle func(from, to int64)
 
-	// Counts has the statistics, the slow log and monitors cover what is run, as a replica's do.
+	// Counts includes the applied commands in the statistics, the slow log and MONITOR, as on a replica.
 	Counts bool
 
 	c    *client
-	late bool // messages had their subscribers when they were recorded
+	late bool // skip Pub/Sub messages: they were delivered when they were recorded
 
-	group  *transaction // what has come since MULTI, nil outside
+	group  *transaction // the commands queued since MULTI; nil outside a transaction
 	inside int          // commands since the store was entered
 
-	parser resp.Parser // of feed
+	parser resp.Parser // used by Feed
 	window [replay.Window]replay.Command
 }
 
-// NewApplier makes one for a stream of which everything before a position has been done.
+// NewApplier returns an Applier for a stream that has been applied up to the given offset.
 func (e *Engine) NewApplier(applied int64) *Applier {
 	c := e.internalClient()
 	e.authorize(c)
@@ -59,35 +62,37 @@ func (e *Engine) NewApplier(applied int64) *Applier {
 	return &Applier{c: c, Result: replay.Result{Applied: applied}}
 }
 
-// authorize makes an engine's own client one that may do everything.
+// authorize grants an internal client all permissions.
 func (e *Engine) authorize(c *client) {
 	c.conn = &engine.Conn{}
 	c.authed, c.settled, c.entered, c.DenyBlocking = true, true, true, true
 	c.public.user.Store(acl.NewBook(e.users.Commands()).Default)
 }
 
-// From says who sends the stream, for those who are told of its commands. The connection that it gives counts them.
+// From sets the sender of the stream, as MONITOR and the slow log show it. The returned connection counts the commands.
 func (a *Applier) From(peer net.Addr) *engine.Conn {
 	a.c.conn = engine.ConnOf(peer)
 	return a.c.conn
 }
 
-// RecordedAt says when what comes next was recorded, in Unix ms: times that a command counts from the present are counted from there. 0: not known, the present is now.
+// RecordedAt sets when the following commands were recorded, in Unix ms. Their relative times count from then. 0 means
+// unknown: they count from now.
 func (a *Applier) RecordedAt(ms int64) { a.c.Tx.RecordedAt(ms) }
 
-// Select has the stream go on in a database.
+// Select sets the database in which the stream continues.
 func (a *Applier) Select(db int) { a.c.selectDB(db) }
 
-// Database is the one that the stream is in.
+// Database returns the stream's selected database.
 func (a *Applier) Database() int { return a.c.DB }
 
-// Outcome is what became of the stream so far.
+// Outcome returns the result of the replay so far.
 func (a *Applier) Outcome() replay.Result { return a.Result }
 
-// mostInside is how many commands are run before others get a chance to hold the store.
+// mostInside is how many commands run before other goroutines get a chance to lock the whole store.
 const mostInside = 1000
 
-// Run runs commands in their order, up to replay.Window of them. After an error, a *replay.Error or errClosing, the stream cannot go on.
+// Run executes up to replay.Window commands in order. After an error, a *replay.Error or errClosing, the stream cannot
+// continue.
 func (a *Applier) Run(list []replay.Command) error {
 	err := engine.Catch("applier", a.c.e.log, func() error { return a.run(list) })
 	if errors.Is(err, engine.ErrPanic) {
@@ -120,7 +125,7 @@ func (a *Applier) run(list []replay.Command) error {
 	return nil
 }
 
-// begins accounts for what ran before a command, if that was another one.
+// begins accounts for the preceding run of commands if cmd is a different command.
 func (a *Applier) begins(cmd *command.Row) {
 	if a.c.run.cmd != cmd {
 		a.accountForRest()
@@ -134,7 +139,8 @@ func (a *Applier) accountForRest() {
 	}
 }
 
-// ends counts a command that has just been run, and shows it to monitors. Its request had so many bytes; nobody reads its reply.
+// ends counts a command that has just run and feeds it to monitors. request is its size in bytes; its reply is
+// discarded.
 func (a *Applier) ends(cmd *command.Row, request int) {
 	if a.Counts {
 		a.show(cmd)
@@ -149,7 +155,7 @@ func (a *Applier) show(cmd *command.Row) {
 	}
 }
 
-// Rest leaves the store. Call it whenever the stream has no more for now.
+// Rest leaves the store. Call it whenever no more input is available.
 func (a *Applier) Rest() {
 	if a.inside == 0 {
 		return
@@ -165,7 +171,8 @@ func (a *Applier) Rest() {
 	}
 }
 
-// Feed runs the whole commands at the start of in, which continues the stream at the position of the last byte taken, and rests. What is not taken has to come again with more behind it.
+// Feed executes the complete commands at the start of in, then calls Rest. in continues the stream after the last
+// consumed byte. The caller must pass the unconsumed bytes again, followed by more input.
 func (a *Applier) Feed(in []byte, at int64) (taken int, err error) {
 	defer a.Rest()
 	lim := resp.Limits{MaxBulk: command.RecordedBulk}
@@ -200,13 +207,13 @@ func (a *Applier) Feed(in []byte, at int64) (taken int, err error) {
 	return taken, err
 }
 
-// Forget drops the beginning of a transaction whose end does not come: the stream goes on at Applied.
+// Forget discards an incomplete transaction. The stream resumes at Applied.
 func (a *Applier) Forget() {
 	a.group = nil
 	a.c.discard()
 }
 
-// one runs a command, or keeps it until the transaction that it is in is whole.
+// one executes a command, or queues it until its transaction is complete.
 func (a *Applier) one(r *replay.Command) error {
 	c, t := a.c, a.c.e.table
 	var cmd *command.Row
@@ -243,10 +250,10 @@ func (a *Applier) one(r *replay.Command) error {
 	case cmd == t.Exec:
 		began := c.run.start
 		err = a.exec(r.From)
-		c.Args, c.run.start = r.Words, began // EXEC's own time is that of all
+		c.Args, c.run.start = r.Words, began // the duration of EXEC covers the whole transaction
 		a.ends(cmd, size)
 	case cmd.Flags&(command.Write|command.MayReplicate|command.Applied) == 0:
-		if cmd.Full != "ping" && cmd.Full != "replconf" { // those are a part of any primary's stream
+		if cmd.Full != "ping" && cmd.Full != "replconf" { // these are part of every replication stream
 			a.Passed.Add(r.From, cmd.Full)
 		}
 		a.show(cmd)
@@ -256,7 +263,7 @@ func (a *Applier) one(r *replay.Command) error {
 		}
 	case a.late && cmd.Flags&command.PubSub != 0:
 	case a.group != nil:
-		for c.queue(cmd) != nil { // refused only while a script that is overdue holds the keys
+		for c.queue(cmd) != nil { // refused only while a busy script holds the keys
 			if err := a.await(); err != nil {
 				return err
 			}
@@ -274,7 +281,7 @@ func (a *Applier) one(r *replay.Command) error {
 	return err
 }
 
-// aboutSlots recognizes what the primary of a Valkey cluster tells its replicas about slots. It changes no data.
+// aboutSlots recognizes the CLUSTER SETSLOT that a Valkey primary replicates. It changes no data.
 func aboutSlots(words [][]byte) bool {
 	return len(words) > 1 && command.EqualFold(words[0], "cluster") && command.EqualFold(words[1], "setslot")
 }
@@ -285,7 +292,7 @@ func (a *Applier) idle(r *replay.Command) {
 	}
 }
 
-// command runs a command that stands alone.
+// command executes a command outside a transaction.
 func (a *Applier) command(cmd *command.Row, at int64) error {
 	c := a.c
 	c.Cmd = cmd
@@ -320,7 +327,7 @@ func (a *Applier) fails(at int64, cmd *command.Row, err error) {
 	}
 }
 
-// exec runs what has come since MULTI as one step.
+// exec atomically executes the commands queued since MULTI.
 func (a *Applier) exec(at int64) error {
 	t := a.group
 	if t == nil {
@@ -344,7 +351,7 @@ func (a *Applier) exec(at int64) error {
 	}
 }
 
-// all runs the commands of a transaction. Everything that they need is locked.
+// all executes the commands of a transaction. The caller holds all locks that they need.
 func (a *Applier) all(t *transaction, at int64) (wrong error) {
 	c, rest := a.c, t.Words
 	t.Running = true
@@ -378,14 +385,14 @@ func (a *Applier) all(t *transaction, at int64) (wrong error) {
 	return wrong
 }
 
-// await waits, outside of the store, until what a command needs is no longer held.
+// await leaves the store and waits until the keys that a command needs are released.
 func (a *Applier) await() error {
 	e, free := a.c.e, make(chan struct{})
 	a.c.Tx.Leave()
 	defer func() {
 		a.c.Tx.Enter()
 		if a.Counts {
-			a.c.run.start = e.clock() // waiting is not the command's
+			a.c.run.start = e.clock() // the wait does not count as command time
 		}
 	}()
 	e.store.OnFree(func() { close(free) })
@@ -397,7 +404,8 @@ func (a *Applier) await() error {
 	}
 }
 
-// lookAhead has the store load what some commands name, as the dispatcher does for a pipeline: guesses, on which nothing depends.
+// lookAhead prefetches the likely keys of the commands, as the dispatcher does for a pipeline. Correctness does not
+// depend on its guesses.
 func (a *Applier) lookAhead(list []replay.Command) {
 	c := a.c
 	c.ahead = nil

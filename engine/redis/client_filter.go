@@ -1,4 +1,4 @@
-// clientFilter: which connections CLIENT LIST shows and CLIENT KILL ends.
+// clientFilter: selects the connections for CLIENT LIST and CLIENT KILL.
 
 package redis
 
@@ -15,12 +15,12 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
-// clientFilter lets connections through that pass all its tests.
+// clientFilter matches the connections that pass all its tests.
 type clientFilter struct {
 	tests  []func(*candidate) bool
 	ids    []uint64 // only these, if not nil
 	skipMe bool
-	lists  bool // for CLIENT LIST, which takes any number for an id
+	lists  bool // set for CLIENT LIST, which accepts any number as an id
 }
 
 // candidate is a connection as filters see it: a client's, or the link to the primary.
@@ -80,7 +80,7 @@ func (p *candidate) idle() time.Duration {
 	return time.Since(p.conn.Stats().LastActive)
 }
 
-// filtered calls f with the connections that pass, until it says false.
+// filtered calls f for each matching connection until f returns false.
 func (e *Engine) filtered(c *client, of *clientFilter, f func(*candidate) bool) {
 	server := e.server.Load()
 	visit := func(conn *engine.Conn) bool {
@@ -128,7 +128,7 @@ func (f *clientFilter) addTest(not bool, test func(*candidate) bool) {
 	f.tests = append(f.tests, test)
 }
 
-// read takes filters: a name and its value, of ID and NOT-ID several.
+// read parses filters: each is a name and one value, or several values for ID and NOT-ID.
 func (f *clientFilter) read(c *client, args [][]byte) error {
 	for len(args) > 1 {
 		name := strings.ToUpper(string(args[0]))
@@ -152,7 +152,7 @@ func (f *clientFilter) read(c *client, args [][]byte) error {
 	return nil
 }
 
-// readIDs takes numbers up to the next filter.
+// readIDs parses ids up to the next filter.
 func (f *clientFilter) readIDs(not bool, words [][]byte) (n int, err error) {
 	ids := []uint64{}
 	for ; n < len(words); n++ {
@@ -180,10 +180,10 @@ func (f *clientFilter) readIDs(not bool, words [][]byte) (n int, err error) {
 	return n, nil
 }
 
-// clientFilters are the names of all filters. Those up to IP may have NOT- in front.
+// clientFilters are the names of all filters. Those up to IP accept the prefix NOT-.
 var clientFilters = []string{"ID", "TYPE", "USER", "ADDR", "LADDR", "NAME", "FLAGS", "LIB-NAME", "LIB-VER", "DB", "CAPA", "IP", "SKIPME", "MAXAGE", "IDLE"}
 
-// readOne takes a filter with one value. kind is its name without NOT-.
+// readOne parses a filter with one value. kind is its name without NOT-.
 func (f *clientFilter) readOne(c *client, name, kind string, not bool, v []byte) error {
 	value := string(v)
 	named := func(of func(*client) *atomic.Pointer[string]) {
@@ -260,7 +260,7 @@ func (f *clientFilter) readSeconds(name string, v []byte) error {
 	return nil
 }
 
-// onlyOf refuses letters that stand for nothing.
+// onlyOf rejects a value that contains a letter outside letters.
 func onlyOf(v []byte, letters, what, name string, not bool) error {
 	unknown := strings.Map(func(r rune) rune {
 		if strings.ContainsRune(letters, r) {
@@ -277,7 +277,7 @@ func onlyOf(v []byte, letters, what, name string, not bool) error {
 	return command.Errorf("ERR Unknown %s found in the provided filter: %s", what, command.CString([]byte(unknown), len(unknown)))
 }
 
-// hasAll tells whether text has all of some letters.
+// hasAll reports whether text contains every one of letters.
 func hasAll(text, letters string) bool {
 	return !strings.ContainsFunc(letters, func(r rune) bool { return !strings.ContainsRune(text, r) })
 }

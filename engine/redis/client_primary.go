@@ -10,7 +10,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 )
 
-// describePrimary appends its line.
+// describePrimary appends the link's line of CLIENT LIST.
 func (e *Engine) describePrimary(b []byte, conn *replication.PrimaryConn) []byte {
 	_, db := e.repl.Changes.Position()
 	return fmt.Appendf(b, "id=%d addr=%s laddr=%s fd=-1 name= age=%d idle=%d flags=M db=%d sub=0 psub=0 ssub=0 multi=-1 watch=0 qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 "+

@@ -1,4 +1,4 @@
-// CACHESRV: what the original has no command for.
+// CACHESRV: commands that Redis does not have.
 
 package redis
 
@@ -21,12 +21,12 @@ func cachesrvCommands() []*command.Row {
 	}}}
 }
 
-// keyNames is how reports on keys call things.
+// keyNames returns the names that key reports use.
 func (e *Engine) keyNames() insight.Names {
 	return insight.Names{Databases: true, Type: func(t core.Type) string { return e.table.Types.Of(t).Name }}
 }
 
-// topCount is how many lines of each section there are, unless more or fewer are asked for; topMost is as many as are known.
+// topCount is the default number of lines per section; topMost is the number that is tracked.
 const (
 	topCount = 10
 	topMost  = 10_000
@@ -61,7 +61,7 @@ func cmdCACHESRVTOP(c *client) error {
 	return nil
 }
 
-// report replies a text for each line, those that are about others behind a #.
+// report replies with one string per line. Lines that describe other lines start with #.
 func (c *client) report(lines []insight.Line) {
 	c.Array(len(lines))
 	for i := range lines {

@@ -1,15 +1,15 @@
-// CLIENT CAPA and IMPORT-SOURCE: what clients of Valkey say that they can do, and are doing.
+// CLIENT CAPA and IMPORT-SOURCE: the capabilities and the import role that Valkey clients declare.
 
 package redis
 
 import "github.com/cachesrv/cachesrv/engine/redis/internal/command"
 
-// capaLetters are what stands for each ability in CLIENT LIST.
+// capaLetters are the letters of the capabilities in CLIENT LIST.
 const capaLetters = "r"
 
 // CLIENT CAPA capability [capability …]
 func cmdCLIENTCAPA(c *client) error {
-	for _, word := range c.Args[2:] { // clients may know more than the server
+	for _, word := range c.Args[2:] { // clients may declare capabilities that the server does not know
 		if command.EqualFold(word, "redirect") {
 			c.redirects = true
 			c.setBit(bitRedirects, true)
@@ -19,7 +19,7 @@ func cmdCLIENTCAPA(c *client) error {
 	return nil
 }
 
-// capa is what the client has said, in letters. Any goroutine may ask.
+// capa returns the client's capabilities as letters. It is safe to call from any goroutine.
 func (c *client) capa() string {
 	if c.public.bits.Load()&bitRedirects != 0 {
 		return capaLetters
@@ -37,7 +37,7 @@ func cmdCLIENTIMPORTSOURCE(c *client) error {
 
 func (e *Engine) importing() bool { return e.alert.Load()&command.AlertImport != 0 }
 
-// setImporting follows import-mode: while it is on nothing expires by itself.
+// setImporting applies import-mode, which suspends automatic expiry.
 func (e *Engine) setImporting() {
 	if e.settings.Bool("import-mode") {
 		e.alert.Or(command.AlertImport)

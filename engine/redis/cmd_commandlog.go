@@ -1,4 +1,4 @@
-// COMMANDLOG: the slow log, and those of large requests and replies.
+// COMMANDLOG: the slow log and the logs of large requests and large replies.
 
 package redis
 
@@ -7,10 +7,11 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-// sizes are the logs of commands that were large.
+// sizes holds the logs of large requests and large replies.
 type sizes struct{ requests, replies slowlog }
 
-// follow takes the settings. While a threshold is so low that the dispatcher does not notice a command by itself, an alert has it look at each.
+// follow applies the settings. While a threshold is too low for the dispatcher's fast path to detect, an alert makes it
+// check every command.
 func (s *sizes) follow(e *Engine) {
 	s.requests.after, s.requests.max = e.settings.Value("commandlog-request-larger-than"), e.settings.Value("commandlog-large-request-max-len")
 	s.replies.after, s.replies.max = e.settings.Value("commandlog-reply-larger-than"), e.settings.Value("commandlog-large-reply-max-len")
@@ -29,7 +30,7 @@ func (s *sizes) follow(e *Engine) {
 	e.settings.OnChange("commandlog-reply-larger-than", judge)
 }
 
-// note keeps the client's request if it, or its reply, had enough bytes.
+// note logs the client's request if it or its reply exceeds the size threshold.
 func (s *sizes) note(c *client, cmd *command.Row, request, reply int) {
 	if cmd.Flags&command.Quiet != 0 {
 		return

@@ -11,19 +11,20 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-// awaitRoutes has a request wait that this node cannot place since it has not heard of its cluster yet, or is in none at the moment; false: there is no use in that.
+// awaitRoutes suspends a request that this node cannot route because it has no cluster state yet or currently belongs
+// to no cluster. It returns false if waiting would not help.
 func (c *client) awaitRoutes(err error, r *clusternode.Routes) bool {
 	c.parked = (r.Stale || r.Shard == nil) && (errors.Is(err, command.ErrUnserved) || errors.Is(err, command.ErrClusterDown)) && c.holdReader()
 	if c.parked {
-		c.route.Asked = false // when it comes again, ASKING counts for it once more
+		c.route.Asked = false // ASKING also applies to the retry
 	}
 	return c.parked
 }
 
-// awaitMark suspends c until the nodes have agreed on a slot's marks; the request then comes again.
+// awaitMark suspends c until the migration marks of a slot are committed. The request is then retried.
 func (c *client) awaitMark(slot int) {
 	e, p := c.e, &c.e.pause
-	c.parked, c.route.Asked = true, false // ASKING counts for it once more
+	c.parked, c.route.Asked = true, false // ASKING also applies to the retry
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.suspend(c)
@@ -42,14 +43,14 @@ func (c *client) awaitMark(slot int) {
 	})
 }
 
-// findSlot looks whether this node serves a request: nil, if it does.
+// findSlot returns nil if this node serves the request.
 func (c *client) findSlot(cmd *command.Row) error {
 	if c.route.Open.Active() {
 		c.route.Open = clusternode.OpenSlot{}
 	}
 	c.found = false
 	if c.route.Asking && !c.route.Asked {
-		c.route.Asked = true // this request is the one
+		c.route.Asked = true // ASKING applies to this request
 	} else if c.route.Asked && c.multi == nil {
 		c.route.Asking, c.route.Asked = false, false
 	}
@@ -79,7 +80,8 @@ func (c *client) findSlot(cmd *command.Row) error {
 	return nil
 }
 
-// refuseOnClusterReplica is refuseOnReplica in a cluster. A node that the cluster has made the primary, and that is not yet, has its clients come again.
+// refuseOnClusterReplica is refuseOnReplica in cluster mode. A node that has been elected primary but is not promoted
+// yet makes its clients retry.
 func (c *client) refuseOnClusterReplica(cmd *command.Row) error {
 	r := c.e.cluster.Routes.Load()
 	if r.IsPrimary && c.has(cmd, command.Write) {
@@ -88,7 +90,7 @@ func (c *client) refuseOnClusterReplica(cmd *command.Row) error {
 	return c.refuseOnReplica(cmd)
 }
 
-// What scripts are told in place of a redirection.
+// Errors that scripts get instead of a redirection.
 var (
 	errScriptKey      error = command.ReplyError("ERR Script attempted to access a non local key in a cluster node")
 	errScriptSlots    error = command.ReplyError("ERR Script attempted to access keys that do not hash to the same slot")
@@ -98,7 +100,7 @@ var (
 	errScriptNoWrites error = command.ReplyError("ERR Script attempted to execute a write command while the cluster is down and readonly")
 )
 
-// keepTo says whether a script, called with some keys, may use those of one slot only.
+// keepTo sets whether a script called with keys is restricted to one slot.
 func (r *runner) keepTo(keys []core.Key, one bool) {
 	r.oneSlot, r.slot = one && r.e.cluster.On, -1
 	if r.oneSlot && len(keys) > 0 {
@@ -106,7 +108,7 @@ func (r *runner) keepTo(keys []core.Key, one bool) {
 	}
 }
 
-// served tells whether a script's command, whose keys are locked, may use them here.
+// served checks that this node serves the keys of a script's command. The keys are locked.
 func (r *runner) served(cmd *command.Row) error {
 	a, now := r.agent, r.e.cluster.Routes.Load()
 	if cmd.Single > 0 && now.Plain.Has(a.Keys[0].Slot()) {
@@ -130,7 +132,7 @@ func (r *runner) served(cmd *command.Row) error {
 	return errScriptKey
 }
 
-// sameSlot tells whether the keys of a script's command are in the slot of those before, where they have to be.
+// sameSlot checks that a script restricted to one slot uses keys of the same slot as before.
 func (r *runner) sameSlot() error {
 	if !r.oneSlot {
 		return nil

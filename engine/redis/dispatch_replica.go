@@ -11,10 +11,10 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 )
 
-// holdReplies has the replies of this Feed wait at the gate until its changes are safe.
+// holdReplies holds the replies of this Feed at the reply barrier until its writes are durable.
 func (c *client) holdReplies() {
 	c.logged = c.e.repl.Changes.End()
-	if c.repl.Link == nil && c.e.repl.Group.Leases.Load() && !c.e.repl.Group.Leased() { // the process was stopped for a while, and another server may be the primary by now
+	if c.repl.Link == nil && c.e.repl.Group.Leases.Load() && !c.e.repl.Group.Leased() { // the process stalled, and another server may be the primary by now
 		c.conn.Kill(lateReply)
 	}
 	if c.e.data.Log() != nil || c.e.repl.Group.Synced() {
@@ -22,8 +22,8 @@ func (c *client) holdReplies() {
 	}
 }
 
-// checkLease gives the error of a command that a member does not run at the moment. The clocks are those that the client has read for its batch and for its statistics: to read
-// them for every command was 7 % of a pipelined GET.
+// checkLease returns an error for a command that a group member cannot run at the moment. It reuses the clock readings
+// of the client's batch and statistics: reading the clocks for every command cost 7 % of a pipelined GET.
 func (c *client) checkLease(cmd *command.Row) error {
 	g := &c.e.repl.Group
 	leased, waits := g.LeasedAt(g.ClockOrigin+c.run.start, c.Tx.Now()*int64(time.Millisecond)), g.Durability.Int() != 0
@@ -42,7 +42,7 @@ func (c *client) checkLease(cmd *command.Row) error {
 			c.e.cluster.LeaseExpired()
 			alert = c.e.alert.Load()
 		}
-		if alert&command.AlertPause != 0 { // the lease may be on its way, or another primary
+		if alert&command.AlertPause != 0 { // a lease renewal or a new primary may be imminent
 			c.parked = c.holdBack(cmd) || c.holdReader()
 			if c.parked || !g.Unleased(c.e.alert.Load()) {
 				return nil
@@ -54,7 +54,7 @@ func (c *client) checkLease(cmd *command.Row) error {
 	return nil
 }
 
-// readsData tells whether a command shows data.
+// readsData reports whether a command exposes data.
 func (c *client) readsData(cmd *command.Row) bool {
 	return cmd.Cats&command.CatScripting != 0 || c.has(cmd, command.ReadOnly|command.Write)
 }
@@ -75,14 +75,14 @@ func (c *client) holdReads() {
 	g.Barrier.HoldReplies(c.conn, c.e.repl.Changes.End())
 }
 
-// WroteIn notes a key that a client has written in another database than its own, which the dispatcher does not know of.
+// WroteIn records a key that a client wrote outside its selected database, which the dispatcher does not see.
 func (c *client) WroteIn(db int, k core.Key) {
 	if c.e.alert.Load()&command.AlertReplica != 0 && !c.Tx.Replays() && !c.Tx.Journalling() {
 		c.e.repl.LocalKeys.Wrote(&c.e.repl, db, []core.Key{k})
 	}
 }
 
-// refuseOnReplica gives the error of a command that a replica does not run for clients.
+// refuseOnReplica returns an error for a command that a replica does not run for clients.
 func (c *client) refuseOnReplica(cmd *command.Row) error {
 	f := c.e.repl.Replica
 	if c.redirects && (c.has(cmd, command.Write) || !c.route.ReadOnly && c.has(cmd, command.ReadOnly)) {
@@ -104,7 +104,8 @@ func (c *client) refuseOnReplica(cmd *command.Row) error {
 	return nil
 }
 
-// has tells whether a command, or one that it is about to run as EXEC, has one of some flags; all, whether they all have.
+// has reports whether a command, or for EXEC any queued command, has one of the flags. all reports whether every queued
+// command has one.
 func (c *client) has(cmd *command.Row, of command.Flags) bool {
 	if cmd.Flags&of != 0 {
 		return true

@@ -52,7 +52,7 @@ func families() []command.Family {
 	}
 }
 
-// serverFamily has the commands of this package, which need more of the client and the engine than a Context shows.
+// serverFamily holds the commands of this package, which need more of the client and the engine than a Context exposes.
 func serverFamily() command.Family {
 	return command.Family{Commands: slices.Concat(
 		connectionCommands(),
@@ -93,7 +93,7 @@ func server(run func(*client) error) func(*command.Context) error {
 // clientOf returns the client that embeds c.
 func clientOf(c *command.Context) *client { return c.Host.(*client) }
 
-// familiesFor is families, and what only members of groups know.
+// familiesFor returns families plus the commands that only group members have.
 func familiesFor(s *config.Settings) []command.Family {
 	if s.Get("group") == "" {
 		return families()

@@ -1,4 +1,4 @@
-// FileCheck: the verdict of a server's start on data files, for who has no server.
+// FileCheck: validates data files as server startup does, without a server.
 
 package redis
 
@@ -10,21 +10,22 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/script"
 )
 
-// FileCheck judges snapshots and logs as the start of a server does. It keeps the libraries of functions that it has met: make one for each set of files that belong together.
+// FileCheck validates snapshots and append-only files as server startup does. It keeps the function libraries that it
+// has seen, so use one for each set of files that belong together.
 type FileCheck struct {
 	e    *Engine
 	libs *scriptstore.LibrarySet
 }
 
-// NewFileCheck makes one.
+// NewFileCheck returns a FileCheck without any libraries.
 func NewFileCheck() *FileCheck {
 	return &FileCheck{e: &Engine{table: command.NewTable(families())}, libs: scriptstore.NoLibraries}
 }
 
-// Command tells why a record of a log is no command that can be run.
+// Command returns an error if a log record is not an executable command.
 func (c *FileCheck) Command(words [][]byte) error { return c.e.table.Known(words) }
 
-// Snapshots checks snapshots.
+// Snapshots returns a checker for snapshots.
 func (c *FileCheck) Snapshots() rdb.Checker {
 	records := snapshot.NewAuxChecker(c.e.table)
 	return rdb.Checker{Twice: true, Library: c.library, Extensions: c.e.table.Types.Check, ModuleAux: records.Read}

@@ -141,7 +141,8 @@ func (c *client) BecomeReplica() {
 	c.setBit(bitReplica, true)
 }
 
-// RedirectBlocked ends the wait of clients for keys that another node serves now, with the redirection there, and of all while the cluster is down: nobody could write what they wait for.
+// RedirectBlocked unblocks, with a redirection, the clients that wait for keys that another node now serves. While the
+// cluster is down it unblocks all of them, because no write could serve them.
 func (e host) RedirectBlocked() {
 	s := e.server.Load()
 	if s == nil {
@@ -155,7 +156,7 @@ func (e host) RedirectBlocked() {
 	})
 }
 
-// redirectBlocked is for the client's own loop.
+// redirectBlocked runs on the client's own event loop.
 func (c *client) redirectBlocked() {
 	b := c.public.blocked.Load()
 	if b == nil || b.Over() || len(b.cmd.Keys) == 0 {
@@ -185,7 +186,8 @@ func (c *client) redirectBlocked() {
 	}
 }
 
-// UnsubscribeSlots ends subscriptions to channels of slots that this node's shard does not serve any more, and tells the subscribers.
+// UnsubscribeSlots ends the subscriptions to channels in slots that this node's shard no longer serves, and notifies
+// the subscribers.
 func (e host) UnsubscribeSlots(gone *core.Slots) {
 	s := e.server.Load()
 	if s == nil || e.registry.shards.Size() == 0 {
@@ -214,7 +216,7 @@ func (e host) UnsubscribeSlots(gone *core.Slots) {
 	})
 }
 
-// holdChanges is holdStream that waits for nobody.
+// holdChanges pauses or resumes writes without waiting for running commands.
 func (e *Engine) holdChanges(on bool) {
 	if on {
 		e.holdClients(holdWrites)
@@ -229,8 +231,8 @@ func (e *Engine) holdChanges(on bool) {
 	}
 }
 
-// DisconnectClients ends the connections of clients of a server that was the primary: most look for the new one only when they have to connect again. Subscribers still get what
-// they have been sent, since it may tell them of that.
+// DisconnectClients closes the client connections of a former primary, because most clients discover the new one only
+// when they reconnect. Subscribers still receive their pending output, which may announce the failover.
 func (e host) DisconnectClients(except *engine.Conn) {
 	s := e.server.Load()
 	if s == nil {
@@ -250,7 +252,7 @@ func (e host) DisconnectClients(except *engine.Conn) {
 	})
 }
 
-// NotReady returns why the server does not do its part in its group, its cluster or as a replica; "" if it does.
+// NotReady returns why the server is not ready in its group, in its cluster or as a replica, or "" if it is ready.
 func (e *Engine) NotReady() string {
 	if !e.repl.Group.On {
 		return e.repl.Replica.Fault()
@@ -261,7 +263,7 @@ func (e *Engine) NotReady() string {
 	return ""
 }
 
-// SwapDataset is the one step in which everybody sees other data.
+// SwapDataset atomically replaces the dataset for all clients.
 func (e host) SwapDataset(l *snapshot.Loader) {
 	h := e.internalClient()
 	e.authorize(h)
@@ -280,14 +282,14 @@ func (e host) SwapDataset(l *snapshot.Loader) {
 	e.shared.Events.Deliver()
 }
 
-// updateExpiry is judgeExpiry for who does not hold pause.mu.
+// updateExpiry is judgeExpiry for callers that do not hold pause.mu.
 func (e *Engine) updateExpiry() {
 	e.pause.mu.Lock()
 	defer e.pause.mu.Unlock()
 	e.judgeExpiry()
 }
 
-// dismissBlocked ends the connections of clients that wait for something that only a primary can give.
+// dismissBlocked disconnects the blocked clients that only a primary can serve.
 func (e *Engine) dismissBlocked() {
 	s := e.server.Load()
 	if s == nil {

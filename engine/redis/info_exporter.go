@@ -24,10 +24,10 @@ func exporterSamples(r *reading, give func(stat.Sample)) {
 	}
 }
 
-// labelled is a thing whose samples have more labels than its name.
+// labelled is implemented by values whose samples have labels in addition to their name.
 type labelled interface{ Labels() []stat.Label }
 
-// maxClients is the setting, or less if the limit of open files allows no more.
+// maxClients returns the maxclients setting, capped by the open file limit.
 func (e *Engine) maxClients() int64 {
 	limit := e.settings.Int("maxclients")
 	if s := e.server.Load(); s != nil {

@@ -1,4 +1,5 @@
-// INFO's sections Commandstats, Latencystats, Errorstats and Keyspace, which have a line for each command, kind of error or database.
+// INFO's sections Commandstats, Latencystats, Errorstats and Keyspace, which have a line for each command, kind of
+// error or database.
 
 package redis
 
@@ -45,10 +46,10 @@ var errorRows = each[int64]{prefix: "errorstat_", label: "err", visit: func(r *r
 	stat.Counter("count", "Error replies, by error prefix.", "errors_total", func(n int64) any { return n }),
 }}
 
-// databaseFigures are those of one database that holds keys.
+// databaseFigures are the statistics of one non-empty database.
 type databaseFigures struct {
 	keys, expiring int
-	ttl            int64 // ms in the mean
+	ttl            int64 // average, in ms
 }
 
 var databaseRows = each[databaseFigures]{label: "db", visit: func(r *reading, one func(string, databaseFigures)) {
@@ -70,7 +71,7 @@ var databaseRows = each[databaseFigures]{label: "db", visit: func(r *reading, on
 	}),
 }}
 
-// latencyRows are the percentiles that latency-tracking-info-percentiles names, of each command.
+// latencyRows are each command's percentiles, as configured by latency-tracking-info-percentiles.
 type latencyRows struct{}
 
 func (latencyRows) each(r *reading, one func(cmd *command.Row, shares []float64, times []time.Duration)) {
@@ -116,11 +117,11 @@ func (s latencyRows) samples(r *reading, give func(stat.Sample)) {
 	})
 }
 
-// setShares follows latency-tracking-info-percentiles.
+// setShares applies latency-tracking-info-percentiles.
 func (e *Engine) setShares(text string) {
 	var shares []float64
 	for _, word := range strings.Fields(text) {
-		f, _ := strconv.ParseFloat(word, 64) // the setting has checked it
+		f, _ := strconv.ParseFloat(word, 64) // already validated by the setting
 		shares = append(shares, f/100)
 	}
 	e.shares.Store(&shares)

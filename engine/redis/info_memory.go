@@ -65,12 +65,12 @@ var memoryRows = []infoRow{
 	stat.Gauge("lazyfreed_objects", "Values that were freed in the background.", "", func(r *reading) any { _, freed := r.e.store.Freeing(); return freed }),
 }
 
-// scriptFigures are those of scripts and functions, in bytes but for the numbers of things.
+// scriptFigures are the statistics of scripts and functions: sizes in bytes, and counts.
 type scriptFigures struct {
 	cached, functions, libraries int
-	evalVM, functionVM           int64 // of interpreters
+	evalVM, functionVM           int64 // interpreter memory
 	evalTexts, functionTexts     int64
-	evicted                      int64 // scripts, since the start
+	evicted                      int64 // scripts evicted since startup
 }
 
 func (f scriptFigures) vm() int64    { return f.evalVM + f.functionVM }
@@ -87,8 +87,8 @@ func peak(m core.Memory) int64 { return max(m.Peak, m.Used) }
 // allocated is the part of the arena's pages that is in use: items, and what the store needs to find, expire and evict them.
 func allocated(m core.Memory) int64 { return max(min(m.Used-m.Foreign, m.Mapped), 0) }
 
-// spread is the resident memory for each byte in use. What the process needs besides the store counts as used, so a server without data is not
-// fragmented.
+// spread returns the fragmentation ratio: resident memory per byte in use. Process memory outside the store counts as
+// used, so an empty server is not fragmented.
 func spread(used, mapped, resident int64) float64 {
 	return part64(resident, used+max(resident-mapped, 0))
 }

@@ -36,7 +36,7 @@ var serverRows = []infoRow{
 	stat.Text("monotonic_clock", func(*reading) any { return "POSIX clock_gettime" }),
 	stat.Text("multiplexing_api", func(*reading) any { return "epoll" }),
 	stat.Text("atomicvar_api", func(*reading) any { return "go-atomic" }),
-	stat.Text("gcc_version", func(*reading) any { return "0.0.0" }), // as of a program that another compiler made
+	stat.Text("gcc_version", func(*reading) any { return "0.0.0" }), // as Redis reports when built by another compiler
 	stat.Text("go_version", func(*reading) any { return strings.TrimPrefix(runtime.Version(), "go") }),
 	stat.Gauge("process_id", "Process ID.", "", func(*reading) any { return os.Getpid() }),
 	stat.Text("process_supervised", func(*reading) any { return "no" }),
@@ -50,7 +50,7 @@ var serverRows = []infoRow{
 	stat.Text("lru_clock", func(*reading) any { return time.Now().Unix() & (1<<24 - 1) }),
 	stat.Text("executable", func(*reading) any { executable, _ := os.Executable(); return executable }),
 	stat.Text("config_file", func(r *reading) any { return r.e.settings.File() }),
-	stat.Text("config_loads", func(r *reading) any { return r.e.settings.Loads() }), // who has sent SIGHUP sees here that all is done
+	stat.Text("config_loads", func(r *reading) any { return r.e.settings.Loads() }), // lets the sender of SIGHUP see that the reload is complete
 	stat.Gauge("io_threads_active", "1 while more than one network loop runs.", "", func(r *reading) any { return command.FlagOf(r.net().Loops > 1) }),
 	stat.Text("shutdown_in_milliseconds", func(r *reading) any {
 		if end := r.e.repl.ShutdownDeadline.Load(); end != 0 {
@@ -90,7 +90,7 @@ func (e *Engine) listeners() []string {
 	return nil
 }
 
-// listenerLines describes what is listened on: all addresses of a TCP port on one line, every unix socket on its own.
+// listenerLines describes the listeners: one line for all addresses of a TCP port, and one for each unix socket.
 func listenerLines(addrs []engine.Address) (lines []string) {
 	type port struct {
 		kind   string
@@ -136,7 +136,7 @@ var clientRows = []infoRow{
 // connFigures are sums over all connections.
 type connFigures struct {
 	count, most, subscribers int
-	input, output            int // of the connection with the largest
+	input, output            int // the largest of any connection
 }
 
 func (e *Engine) connFigures() (f connFigures) {
@@ -161,7 +161,7 @@ var cpuRows = []infoRow{
 	stat.Counter("used_cpu_user", "User CPU time of the process.", "cpu_user_seconds_total", func(r *reading) any { return digits(r.cpu().user.Seconds(), 6) }),
 	stat.Text("used_cpu_sys_children", func(*reading) any { return "0.000000" }),
 	stat.Text("used_cpu_user_children", func(*reading) any { return "0.000000" }),
-	// No thread is the main one here: the loops share its work, so the process stands for them.
+	// There is no main thread: the event loops share its work, so these rows report the whole process.
 	stat.Counter("used_cpu_sys_main_thread", "System CPU time of the network loops.", "cpu_sys_main_thread_seconds_total", func(r *reading) any { return digits(r.cpu().system.Seconds(), 6) }),
 	stat.Counter("used_cpu_user_main_thread", "User CPU time of the network loops.", "cpu_user_main_thread_seconds_total", func(r *reading) any { return digits(r.cpu().user.Seconds(), 6) }),
 }
@@ -185,7 +185,7 @@ var debugRows = []infoRow{
 	stat.Gauge("go_goroutines", "Goroutines.", "", func(*reading) any { return runtime.NumGoroutine() }),
 }
 
-// beyondRows are for monitoring alone.
+// beyondRows appear only in the metrics.
 var beyondRows = slices.Concat(delivery.Rows[*reading](), []infoRow{
 	stat.Gauge("up", "1 while the server responds.", "", func(*reading) any { return 1 }),
 	stat.Gauge("start_time_seconds", "When the server started, in Unix time.", "", func(r *reading) any { return r.e.started.Unix() }),

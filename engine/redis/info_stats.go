@@ -91,7 +91,7 @@ func (e *Engine) countFigures() (f countFigures) {
 	return f
 }
 
-// restores is how many payloads have been read.
+// restores returns the number of payloads that have been read.
 func (e *Engine) restores() (n int64) {
 	for _, name := range []string{"restore", "restore-asking"} {
 		n += e.totals(e.table.Original(name).ID).calls
@@ -99,7 +99,7 @@ func (e *Engine) restores() (n int64) {
 	return n
 }
 
-// commandTime is how long commands have run, together.
+// commandTime returns the total execution time of all commands.
 func (e *Engine) commandTime() (sum time.Duration) {
 	for _, cmd := range e.table.Rows {
 		sum += time.Duration(e.totals(cmd.ID).nanos)

@@ -1,4 +1,4 @@
-// Limits: what the server keeps for one client, by its class, and before its first valid command or its password.
+// Buffer limits of a client: by class, and before its first valid command or authentication.
 
 package redis
 
@@ -10,14 +10,14 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 )
 
-// unsettled are the limits of a connection whose client has to authenticate first: a kilobyte of replies is enough
-// for whatever it may ask, and small requests for what it may send.
+// unsettled are the limits of an unauthenticated connection: it needs only small requests and a kilobyte of replies.
 var unsettled = engine.Limits{OutHard: 1 << 10, QueryMax: 256 << 10}
 
-// leastForReplicas is the lowest limit of what waits for a replica.
+// leastForReplicas is the minimum output buffer limit of a replica.
 const leastForReplicas = 4 * replication.SendAhead
 
-// limitClients gives the server the limits that the settings name. Where no password is needed, the first request may be as long as any other.
+// limitClients applies the configured limits to the server. If no password is required, the first request may be as
+// long as any other.
 func (e *Engine) limitClients() {
 	server := e.server.Load()
 	if server == nil {
@@ -35,7 +35,8 @@ func (e *Engine) limitClients() {
 			WaitAt:     1 << 20,
 		}
 	}
-	// A replica never has more waiting than the stream is sent ahead, or a piece of a copy: a lower limit would only end its link again and again.
+	// A replica's pending output never exceeds the send-ahead window or one chunk of a full sync. A lower limit would
+	// only disconnect it repeatedly.
 	for _, limit := range []*int64{&settled[engine.Replica].OutHard, &settled[engine.Replica].OutSoft} {
 		if *limit > 0 {
 			*limit = max(*limit, leastForReplicas)

@@ -9,7 +9,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 )
 
-// CheckRenames checks a value of the setting rename-commands as a start would.
+// CheckRenames validates a value of the setting rename-commands as startup does.
 func CheckRenames(pairs string) error { return command.NewTable(families()).RenameAll(pairs) }
 
 // closeOnReplicaWrite is called after a command was rejected with err.

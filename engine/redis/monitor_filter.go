@@ -1,4 +1,4 @@
-// Filters of MONITOR: which of the commands a monitor is shown.
+// MONITOR filters: select the commands that a monitor receives.
 
 package redis
 
@@ -13,20 +13,22 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-// monitorFilter is what a monitor asked for; all of it must hold. The zero value lets everything pass. It never changes.
+// monitorFilter holds a monitor's conditions, all of which must match. The zero value matches everything. It is
+// immutable.
 type monitorFilter struct {
 	user     []byte
-	patterns [][]byte       // one of them matches one of the command's keys
-	commands []*command.Row // one of them it is, or a subcommand of one
-	db       int64          // and one; 0 for any
+	patterns [][]byte       // one must match one of the command's keys
+	commands []*command.Row // the command or its parent must be one of these
+	db       int64          // the database number plus one; 0 for any
 	slower   time.Duration
-	sample   int64 // one in so many, at random
+	sample   int64 // one command in this many, at random
 }
 
-// timed tells that a command is to be shown when it is known how long it took: one that runs others, too, which is shown before them otherwise.
+// timed reports whether commands are shown only once their duration is known. That includes commands that run other
+// commands, which are otherwise shown first.
 func (f *monitorFilter) timed() bool { return f.slower > 0 }
 
-// passes tells whether c's current request is to be shown.
+// passes reports whether c's current request matches the filter.
 func (f *monitorFilter) passes(c *client, cmd *command.Row, took time.Duration) bool {
 	switch {
 	case took < f.slower:

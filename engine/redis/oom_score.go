@@ -1,4 +1,4 @@
-// oomScore: how soon the kernel ends this process when the machine is out of memory (oom-score-adj).
+// oomScore: the process's priority for the kernel's OOM killer (oom-score-adj).
 
 package redis
 
@@ -11,14 +11,14 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-// oomScore is what the server has told the kernel.
+// oomScore is the adjustment that the server has set in the kernel.
 type oomScore struct {
 	e    *Engine
 	file string
 
-	mu   sync.Mutex // guards what follows; a leaf
-	set  bool       // the score is this server's
-	base int        // what it was before
+	mu   sync.Mutex // guards the fields below; a leaf lock
+	set  bool       // the server has changed the score
+	base int        // the original score
 }
 
 func (o *oomScore) init(e *Engine) {
@@ -28,7 +28,7 @@ func (o *oomScore) init(e *Engine) {
 		if o.apply(mode, values) != nil {
 			return nil, errOOMScore
 		}
-		o.follow() // another setting may yet be refused, and this one with it
+		o.follow() // another setting may still be rejected, which rolls this one back too
 		return func() { _ = o.apply(mode, values) }, nil
 	})
 	o.follow()
@@ -36,9 +36,9 @@ func (o *oomScore) init(e *Engine) {
 
 var errOOMScore = command.ReplyError("Failed to set current oom_score_adj. Check server logs.")
 
-// follow sets the score for the role that the server has now.
+// follow sets the score for the server's current role.
 func (o *oomScore) follow() {
-	_ = o.apply(o.e.settings.Get("oom-score-adj"), o.e.settings.Get("oom-score-adj-values")) // the log has the reason
+	_ = o.apply(o.e.settings.Get("oom-score-adj"), o.e.settings.Get("oom-score-adj-values")) // the error is already logged
 }
 
 func (o *oomScore) apply(mode, values string) error {

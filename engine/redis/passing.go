@@ -1,4 +1,4 @@
-// Passing: where the commands of another server's stream belong in a cluster.
+// Passing: maps the commands of another server's replication stream to cluster slots.
 
 package redis
 
@@ -9,13 +9,14 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-// Passing knows the commands that servers record, for whoever passes a stream on to a cluster.
+// Passing knows the commands that servers replicate. It is for callers that forward a stream to a cluster.
 type Passing struct{ t *command.Table }
 
-// NewPassing makes one.
+// NewPassing returns a Passing that knows all command families.
 func NewPassing() Passing { return Passing{command.NewTable(families())} }
 
-// Slot is the slot of a command's keys. -1: it has none, and changes no keys. An error: the stream cannot be passed on.
+// Slot returns the slot of a command's keys, or -1 if the command neither names nor changes keys. An error means that
+// the stream cannot be forwarded.
 func (p Passing) Slot(words [][]byte) (int, error) {
 	cmd, err := p.t.Recorded(words)
 	switch {

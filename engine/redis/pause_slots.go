@@ -1,4 +1,4 @@
-// slotHold: requests for slots that are being handed over wait until it is decided whose they are.
+// slotHold: pauses requests for slots during a migration handover until their owner is decided.
 
 package redis
 
@@ -10,13 +10,13 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-// slotHold is one of the things that a pause is made of.
+// slotHold is one of the reasons for a pause.
 type slotHold struct {
 	slots *core.Slots
-	reads bool // those that only read wait too
+	reads bool // pauses read-only requests too
 }
 
-// holdSlots holds requests for some slots back until letGo. When it returns, nobody is at one any more.
+// holdSlots pauses requests for slots until letGo is called. When it returns, no such request is still running.
 func (e *Engine) holdSlots(slots *core.Slots, reads bool) (letGo func()) {
 	h, p := &slotHold{slots, reads}, &e.pause
 	p.mu.Lock()
@@ -32,7 +32,7 @@ func (e *Engine) holdSlots(slots *core.Slots, reads bool) (letGo func()) {
 	})
 }
 
-// holds tells whether a request waits: its keys say so, and of what changes data without naming keys nobody knows.
+// holds reports whether a request must wait: it has a key in the slots, or it may write without naming its keys.
 func (h *slotHold) holds(c *client, cmd *command.Row, args [][]byte) bool {
 	if cmd == c.e.table.Exec && c.multi != nil {
 		rest := c.multi.Words

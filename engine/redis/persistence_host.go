@@ -1,4 +1,5 @@
-// The engine as package persistence uses it: it writes and loads snapshots, runs recorded commands, and refuses clients or has them wait.
+// The engine as package persistence uses it: it writes and loads snapshots, replays commands, and rejects or pauses
+// clients.
 
 package redis
 
@@ -28,7 +29,8 @@ func (k persistenceHost) WriteCommands(ctx context.Context, w io.Writer, began f
 func (k persistenceHost) WriteEmpty(to io.Writer) error { return k.snapshots.WriteEmpty(to) }
 
 func (k persistenceHost) LoadSnapshot(r io.Reader, how persistence.Loading) (end int64, err error) {
-	// A replica leaves it to the primary what expires, and the primary tells its replicas of each such key: they would keep for ever what is left out here.
+	// A replica leaves expiry to its primary, and a primary replicates each expiry. Replicas would keep forever any
+	// expired key that is skipped here.
 	how.Expired = how.Expired || k.repl.StartsAsReplica() || len(k.repl.Primary.Former()) > 0
 	l := k.snapshots.NewLoader(how)
 	l.OnAux = k.repl.Origin.ReadAux
@@ -54,13 +56,13 @@ func (k persistenceHost) Applier() persistence.Applier {
 	return a
 }
 
-// Placed has the change log go on where the append-only file ends.
+// Placed resumes the change log at the end of the append-only file.
 func (k persistenceHost) Placed(at aof.Place, was []changelog.Stretch, db int) {
 	k.repl.Origin = snapshot.Origin{ID: at.ID, Offset: at.Pos, DB: db, Foreign: at.Foreign, Was: was}
 	k.repl.ResumeHistory()
 }
 
-// Refuse has the dispatcher refuse commands for a reason, or no longer.
+// Refuse sets or clears a reason for which the dispatcher rejects commands.
 func (k persistenceHost) Refuse(why persistence.Reason, on bool) {
 	bit := map[persistence.Reason]uint32{persistence.Absent: command.AlertLoading, persistence.Unsaved: command.AlertUnsaved, persistence.Unlogged: command.AlertUnlogged}[why]
 	if on {
@@ -78,8 +80,8 @@ func (k persistenceHost) GateMoved() {
 	}
 }
 
-// Load loads the data from the disk in the background, and then calls done with the outcome. Until then, commands that need data are answered with
-// -LOADING. After an error the server must not be used.
+// Load loads the data from the disk in the background, and then calls done with the outcome. Until then, commands that
+// need data are answered with -LOADING. After an error the server must not be used.
 func (e *Engine) Load(done func(error)) {
 	e.holdEarly(true)
 	e.data.Load(func(err error) {
@@ -88,7 +90,7 @@ func (e *Engine) Load(done func(error)) {
 	})
 }
 
-// Loading tells whether commands that need data are answered with -LOADING.
+// Loading reports whether commands that need data are answered with -LOADING.
 func (e *Engine) Loading() bool { return e.data.Progress.On() }
 
 // Close ends the background work. It must not be called while clients are served.
@@ -101,7 +103,7 @@ func (e *Engine) Close() {
 			end()
 		}
 	}
-	wait(func() { // both may be behind a change that the disk does not take
+	wait(func() { // both may be blocked behind a write that the disk does not accept
 		e.insight.Close()
 		e.repl.Group.Leave()
 	})
@@ -120,8 +122,8 @@ func (e *Engine) unlogged() error {
 	return command.Errorf("MISCONF Errors writing to the AOF file: %s", e.data.WhyUnlogged())
 }
 
-// flushedAll notes that the request has emptied all databases. It is called while the store is still held; when nothing is locked any more, the client
-// replaces the snapshot on the disk by an empty one.
+// flushedAll notes that the request has emptied all databases. It is called while the store is still held; when nothing
+// is locked any more, the client replaces the snapshot on the disk by an empty one.
 func (c *client) flushedAll() {
 	c.e.data.Flushed()
 	if c.script != nil {

@@ -13,10 +13,11 @@ import (
 	"github.com/cachesrv/cachesrv/engine"
 )
 
-// Scripts leave garbage all the time, and a server has only some 3 MB on the heap beside it: at Go's usual pace these would be marked again for every 3 MB of garbage,
-// which took a tenth of the CPU time of BullMQ's scripts. So from the first script on, a heap that holds less than smallHeap may grow fourfold. A larger one
-// keeps Go's pace, except for the part that is cached scripts and queued transactions: with room for as much garbage again, they would take twice
-// the memory that maxmemory charges for them.
+// Scripts allocate garbage constantly, while the rest of the server's heap is only about 3 MB. At Go's default pace
+// that heap would be marked again for every 3 MB of garbage, which took a tenth of the CPU time of BullMQ's scripts. So
+// from the first script on, a live heap below smallHeap may grow fourfold. A larger one keeps Go's pace, except for
+// cached scripts and queued transactions: with the same headroom for garbage, they would take twice the memory that
+// maxmemory charges for them.
 const (
 	smallHeap   = 5 << 20
 	smallGrowth = 300 // percent
@@ -24,14 +25,14 @@ const (
 	leastGrowth = 20
 )
 
-// heapPace is the process's. growth is changed by the first script, then by the goroutine of finalizers.
+// heapPace is process-wide. growth is changed by the first script, then by the finalizer goroutine.
 var heapPace struct {
 	once     sync.Once
 	growth   int
 	retained atomic.Int64 // bytes of cached scripts, functions and large transactions
 }
 
-// paceHeap begins to watch the heap, unless whoever started the program has chosen a pace.
+// paceHeap starts to monitor the heap, unless the operator has configured the GC pace.
 func paceHeap() {
 	heapPace.once.Do(func() {
 		if os.Getenv("GOGC") == "" {
@@ -50,7 +51,7 @@ func retainHeap(n int64) {
 // releaseHeap returns the memory of a large script or transaction to the system. An idle server would keep it for minutes.
 func (e *Engine) releaseHeap() { engine.Go("release memory", e.log, debug.FreeOSMemory) }
 
-// heapGrowthFor is the GC percentage for a heap with so many live bytes, of which some are long-lived.
+// heapGrowthFor returns the GC percentage for a heap of live bytes, of which retained are long-lived.
 func heapGrowthFor(live, retained int64) int {
 	if live < smallHeap {
 		return smallGrowth
@@ -58,7 +59,7 @@ func heapGrowthFor(live, retained int64) int {
 	return max(int(usualGrowth*(live-retained)/live), leastGrowth)
 }
 
-// unused is an object that nobody refers to, so its finalizer runs after the next collection.
+// unused is an unreferenced object, so its finalizer runs after the next collection.
 type unused [64]byte
 
 func collected(*unused) {

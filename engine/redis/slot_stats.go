@@ -1,4 +1,4 @@
-// slotUses: what requests cost, by slot, for CLUSTER SLOT-STATS.
+// Per-slot usage of requests, for CLUSTER SLOT-STATS.
 
 package redis
 
@@ -11,7 +11,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-// requestCounted is request, for one of so many bytes, and counts what it took.
+// requestCounted calls request for a request of size bytes and records its usage.
 func (c *client) requestCounted(t *clusternode.UsageTable, size int) *command.Row {
 	slot := clusternode.NoSlot
 	if c.multi != nil && c.e.table.Find(c.Args[0]) == c.e.table.Exec {
@@ -23,7 +23,7 @@ func (c *client) requestCounted(t *clusternode.UsageTable, size int) *command.Ro
 	cmd := c.request()
 	c.counts = false
 	queued := cmd == nil && c.multi != nil && !c.multi.broken
-	if cmd == nil && !queued || c.parked { // a client that waits counts at the end of that
+	if cmd == nil && !queued || c.parked { // a blocked client is counted when its wait ends
 		return cmd
 	}
 	if slot == clusternode.NoSlot {
@@ -44,7 +44,7 @@ func (c *client) requestCounted(t *clusternode.UsageTable, size int) *command.Ro
 	return cmd
 }
 
-// countSlot counts a request of a client that has waited, when it has its reply.
+// countSlot counts the request of a blocked client once it has its reply.
 func (b *blocked) countSlot(took time.Duration, reply int) {
 	t := b.c.e.cluster.Stats.On.Load()
 	if t == nil {
@@ -58,7 +58,7 @@ func (b *blocked) countSlot(took time.Duration, reply int) {
 	}
 }
 
-// countSlot counts what a primary has sent. request is 0 for one of a transaction's.
+// countSlot counts a command from the primary. request is 0 for a command inside a transaction.
 func (a *Applier) countSlot(cmd *command.Row, request int) {
 	t := a.c.e.cluster.Stats.On.Load()
 	if t == nil {
@@ -73,7 +73,7 @@ func (a *Applier) countSlot(cmd *command.Row, request int) {
 	}
 }
 
-// firstSlot is the slot of a request's first key, or of what has the place of one; noSlot without.
+// firstSlot returns the slot of a request's first key or key-like argument, or clusternode.NoSlot if it has none.
 func firstSlot(cmd *command.Row, args [][]byte) int {
 	if walk := cmd.WalkKeys(args); walk.Next() {
 		return core.Slot(args[walk.Arg])
@@ -84,7 +84,7 @@ func firstSlot(cmd *command.Row, args [][]byte) int {
 	return clusternode.NoSlot
 }
 
-// firstSlot is that of the first request that has one.
+// firstSlot returns the slot of the first queued request that has one.
 func (t *transaction) firstSlot() int {
 	rest := t.Words
 	for _, q := range t.Requests {
@@ -96,7 +96,7 @@ func (t *transaction) firstSlot() int {
 	return clusternode.NoSlot
 }
 
-// wireBytes is the length of some words as they are sent.
+// wireBytes returns the length of words in RESP encoding.
 func wireBytes(words ...[]byte) int {
 	digits := func(n int) int { return len(strconv.Itoa(n)) }
 	n := len("*\r\n") + digits(len(words))
