@@ -1,4 +1,4 @@
-// Clients in WAIT, and what is left of them.
+// Tests of clients in WAIT and the cleanup of their waits.
 
 package redis
 
@@ -9,8 +9,8 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 )
 
-// TestWaitsInVainLeaveNothing: without replicas nobody ever acknowledges anything, and applications call WAIT all the same.
-func TestWaitsInVainLeaveNothing(t *testing.T) {
+// TestTimedOutWaitsDoNotLeak: without replicas nothing is ever acknowledged, but applications still call WAIT.
+func TestTimedOutWaitsDoNotLeak(t *testing.T) {
 	r := newBlockRig(t, core.Options{})
 	waits := &r.e.ackWaits
 	for range 100 {

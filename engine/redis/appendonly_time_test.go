@@ -1,4 +1,4 @@
-// What time it is while a log is read: nothing expires, and what counts from the present counts from when it was recorded.
+// Time during AOF replay: nothing expires, and relative times count from when they were recorded.
 
 package redis
 
@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// startOn starts an engine on a log of one file, as servers before 7 have it.
+// startOn starts an engine on a single-file AOF, the format before Redis 7.
 func startOn(t *testing.T, log string) *logged {
 	t.Helper()
 	dir := t.TempDir()
@@ -22,13 +22,13 @@ func startOn(t *testing.T, log string) *logged {
 	return mustStart(t, dir)
 }
 
-// about tells a reply that is a number near another one, below it by no more than a minute, which no test takes.
+// about reports whether a reply is a number at most a minute below want. No test takes that long.
 func about(reply string, want int64) bool {
 	n, err := strconv.ParseInt(strings.TrimSpace(strings.TrimPrefix(reply, ":")), 10, 64)
 	return err == nil && n <= want && n > want-60_000
 }
 
-// TestReplayOfPending: entries that were delivered are as idle after a restart as they are.
+// TestReplayOfPending: delivered entries keep their idle time across a restart.
 func TestReplayOfPending(t *testing.T) {
 	const stream = "*5\r\n$4\r\nXADD\r\n$2\r\nst\r\n$3\r\n1-1\r\n$1\r\nf\r\n$1\r\nv\r\n"
 	l := startOn(t, stream+request("XGROUP", "CREATE", "st", "g", "0")+
@@ -47,7 +47,7 @@ func TestReplayOfPending(t *testing.T) {
 	c.do("exec")
 	l = l.again()
 	c = l.client()
-	c.want("*3\r\n$3\r\n0-0\r\n*0\r\n*0\r\n", "xautoclaim", "st", "g", "eve", "600000", "2-0") // nothing of what was handed out just now
+	c.want("*3\r\n$3\r\n0-0\r\n*0\r\n*0\r\n", "xautoclaim", "st", "g", "eve", "600000", "2-0") // none of the entries that were just delivered
 	for _, who := range []string{"bob", "dave"} {
 		if got := strings.Split(c.do("xpending", "st", "g", "-", "+", "10", who), "\r\n"); len(got) < 7 || !about(got[6], 50_000) {
 			t.Errorf("%s: %q", who, got)
@@ -58,7 +58,7 @@ func TestReplayOfPending(t *testing.T) {
 	}
 }
 
-// TestReplayOfRelativeTimes: servers before 7 record some times as they were given.
+// TestReplayOfRelativeTimes: servers before Redis 7 record some times as relative.
 func TestReplayOfRelativeTimes(t *testing.T) {
 	payload := unwrap(func() string {
 		l := mustStart(t, t.TempDir())
@@ -82,8 +82,8 @@ func TestReplayOfRelativeTimes(t *testing.T) {
 	}
 }
 
-// TestReplayOfOldHashes: logs that do not tell which fields a command found expired. What was set on condition that it is not there was not there, and times that are
-// annotated tell the rest.
+// TestReplayOfOldHashes: logs that do not record which fields a command found expired. A field that was set on
+// condition of being absent was absent, and timestamp annotations decide the rest.
 func TestReplayOfOldHashes(t *testing.T) {
 	l := startOn(t, "#TS:1600000000\r\n"+request("HSET", "h", "f", "5", "g", "5", "n", "5")+request("HPEXPIREAT", "h", "1600000000500", "FIELDS", "3", "f", "g", "n")+
 		"#TS:1600000001\r\n"+request("HINCRBY", "h", "f", "1")+request("HSETEX", "h", "KEEPTTL", "FIELDS", "1", "g", "6"))
@@ -94,7 +94,8 @@ func TestReplayOfOldHashes(t *testing.T) {
 	l.client().want("$1\r\n6\r\n", "hget", "h", "f")
 }
 
-// TestCountersOutliveTheirExpiry: a field that has expired, and is counted on before it was removed, is there after a restart.
+// TestCountersOutliveTheirExpiry: a field that is incremented after its expiry but before its removal exists after a
+// restart.
 func TestCountersOutliveTheirExpiry(t *testing.T) {
 	l := mustStart(t, t.TempDir())
 	c := l.client()

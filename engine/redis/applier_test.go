@@ -1,4 +1,4 @@
-// The applier against the server whose commands it runs.
+// Tests that compare the applier's result with the server whose commands it replays.
 
 package redis
 
@@ -43,7 +43,7 @@ func (j *tape) Removed(db int, name []byte, _ core.RemoveReason) {
 	j.Command(db, [][]byte{[]byte("DEL"), name})
 }
 
-// taped is a rig whose changes are on a tape.
+// taped returns a rig whose changes are recorded on a tape.
 func taped(t *testing.T) (*rig, *tape) {
 	r, j := newRig(t, core.Options{}), &tape{}
 	r.store.SetJournal(j)
@@ -65,9 +65,9 @@ func hashState(c *fake, keys []string) string {
 	return b.String()
 }
 
-// TestApplierKnowsTime: fields and keys that had expired, and were not removed yet, when a command came, whichever way it came, lead to the same data wherever and whenever the commands
-// are run again.
-func TestApplierKnowsTime(t *testing.T) {
+// TestApplierReplaysExpiryDeterministically: fields and keys that had expired but were not yet removed when a command
+// arrived, by any path, yield the same data wherever and whenever the commands are replayed.
+func TestApplierReplaysExpiryDeterministically(t *testing.T) {
 	for seed := range uint64(racing.Times(12)) {
 		from, j := taped(t)
 		to := newRig(t, core.Options{})
@@ -130,7 +130,7 @@ func TestApplierKnowsTime(t *testing.T) {
 		if err != nil || n != j.out.Len() || a.Applied != int64(n) || a.Failed.N > 0 {
 			t.Fatalf("seed %d: %d of %d bytes, %d applied, %v, %+v", seed, n, j.out.Len(), a.Applied, err, a.Failed)
 		}
-		to.now.Store(from.now.Load()) // what has expired since is no matter
+		to.now.Store(from.now.Load()) // later expiries are irrelevant
 		if got, want := hashState(to.client(), keys), hashState(c, keys); got != want {
 			t.Errorf("seed %d: got\n%swant\n%s", seed, got, want)
 		}
@@ -142,8 +142,8 @@ func unwrap(bulk string) string {
 	return strings.TrimSuffix(rest, "\r\n")
 }
 
-// TestApplierTakesAStreamInPieces: positions are exact to the byte, transactions are done whole, and what is no change passes.
-func TestApplierTakesAStreamInPieces(t *testing.T) {
+// TestApplierAcceptsAStreamInChunks: offsets are byte-exact, transactions are atomic, and non-writes are skipped.
+func TestApplierAcceptsAStreamInChunks(t *testing.T) {
 	parts := []string{request("ping"), "\r\n", request("select", "1"), request("set", "a", "1"), request("multi") + request("incr", "a") + request("ping") + request("select", "0") + request("incr", "b") + request("exec"),
 		request("replconf", "getack", "*"), request("incr", "b"), request("get", "b"), "\r\n"}
 	whole := []int64{0}
@@ -181,8 +181,9 @@ func TestApplierTakesAStreamInPieces(t *testing.T) {
 	}
 }
 
-// TestMessagesOfAFileAreOld: who subscribes while the append-only file is loaded does not hear what was published when it was written; a replica's subscribers hear all.
-func TestMessagesOfAFileAreOld(t *testing.T) {
+// TestReplayDoesNotRepublishMessages: a client that subscribes while the append-only file loads does not receive the
+// messages recorded in it. A replica's subscribers receive all messages.
+func TestReplayDoesNotRepublishMessages(t *testing.T) {
 	r := newRig(t, core.Options{})
 	sub := dial(t, r.listen())
 	sub.expect(told("subscribe", "a", 1), "SUBSCRIBE", "a")
@@ -202,8 +203,9 @@ func TestMessagesOfAFileAreOld(t *testing.T) {
 	sub.expect("*3\r\n" + bulk("message") + bulk("a") + bulk("new") + "*3\r\n" + bulk("message") + bulk("a") + bulk("new!"))
 }
 
-// TestApplierObeys: what was recorded has been allowed, and redis-server records some of it in a form that clients may not use.
-func TestApplierObeys(t *testing.T) {
+// TestApplierSkipsClientChecks: recorded commands were already authorized, and redis-server records some in a form that
+// clients may not use.
+func TestApplierSkipsClientChecks(t *testing.T) {
 	r := newRig(t, core.Options{})
 	r.setting("proto-max-bulk-len", "1mb")
 	a := r.e.NewApplier(0)
@@ -219,8 +221,8 @@ func TestApplierObeys(t *testing.T) {
 	c.want("+dense\r\n", "pfdebug", "encoding", "h")
 }
 
-// TestApplierStopsAtWhatItDoesNotKnow: the position tells from where on to go on.
-func TestApplierStopsAtWhatItDoesNotKnow(t *testing.T) {
+// TestApplierStopsAtUnknownCommand: the offset shows where to resume.
+func TestApplierStopsAtUnknownCommand(t *testing.T) {
 	for _, bad := range []string{request("frobnicate", "k"), request("select", "99"), request("shutdown"), "*1\r\n+x\r\n", request("multi") + request("set", "c", "1") + request("set", "c")} {
 		r := newRig(t, core.Options{})
 		a := r.e.NewApplier(100)
@@ -235,8 +237,9 @@ func TestApplierStopsAtWhatItDoesNotKnow(t *testing.T) {
 	}
 }
 
-// TestApplierBesideClients: a transaction is one step for those who are served, and a key that a script holds is waited for.
-func TestApplierBesideClients(t *testing.T) {
+// TestApplierWithConcurrentClients: a transaction is atomic for clients, and the applier waits for a key that a script
+// holds.
+func TestApplierWithConcurrentClients(t *testing.T) {
 	r := newRig(t, core.Options{})
 	c := r.client()
 	r.client().do("mset", "a", "0", "b", "0")
@@ -269,7 +272,7 @@ func TestApplierBesideClients(t *testing.T) {
 	c.want(bulk(strconv.Itoa(rounds)), "get", "a")
 }
 
-// TestApplierIgnoresTheMemoryLimit: what was there when the commands were recorded is there again, whatever the limit is today.
+// TestApplierIgnoresTheMemoryLimit: replay restores all recorded data, whatever the current limit is.
 func TestApplierIgnoresTheMemoryLimit(t *testing.T) {
 	from, j := taped(t)
 	c := from.client()
@@ -292,8 +295,9 @@ func TestApplierIgnoresTheMemoryLimit(t *testing.T) {
 	}
 }
 
-// TestTakenOverLogs: a log of another server is read whole, whatever it has in it, and nothing of that server stays behind.
-func TestTakenOverLogs(t *testing.T) {
+// TestForeignAOFs: another server's AOF loads completely, whatever it contains, and leaves no state of that server
+// behind.
+func TestForeignAOFs(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, content string) {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
@@ -320,7 +324,7 @@ func TestTakenOverLogs(t *testing.T) {
 	}
 }
 
-// TestReplayOfRenamedCommands: what clients call a command has no part in the log.
+// TestReplayOfRenamedCommands: renaming a command does not affect the log.
 func TestReplayOfRenamedCommands(t *testing.T) {
 	l := mustStart(t, t.TempDir())
 	for _, line := range [][2]string{{"set", "put"}, {"del", ""}, {"flushall", "wipe"}} {
@@ -339,7 +343,8 @@ func TestReplayOfRenamedCommands(t *testing.T) {
 	l.client().want("+OK\r\n", "set", "new", "2")
 }
 
-// TestApplierAfterExpiryInATransaction: a value that has expired when it is set is out of the way of what the same transaction or script does next.
+// TestApplierAfterExpiryInATransaction: a value that is already expired when it is set does not affect later commands
+// of the same transaction or script.
 func TestApplierAfterExpiryInATransaction(t *testing.T) {
 	from, j := taped(t)
 	c := from.client()
@@ -356,7 +361,7 @@ func TestApplierAfterExpiryInATransaction(t *testing.T) {
 	}
 }
 
-// TestApplierIsNotPaused: what a log or a primary says is done while clients have to wait.
+// TestApplierIsNotPaused: commands from a log or a primary are applied while clients are paused.
 func TestApplierIsNotPaused(t *testing.T) {
 	r := newRig(t, core.Options{})
 	r.client().want("+OK\r\n", "set", "k", "v")

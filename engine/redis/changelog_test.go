@@ -1,4 +1,4 @@
-// The engine's change log: what replicas will get, and what WAITAOF answers.
+// The engine's change log: what replicas receive, and what WAITAOF returns.
 
 package redis
 
@@ -15,7 +15,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/persistence"
 )
 
-// TestStreamOfChanges: replicas get what the commands have done, with transactions and scripts in one piece, and nothing of what only the append-only file needs.
+// TestStreamOfChanges: replicas receive the effects of commands, with transactions and scripts as atomic units, and
+// none of the records that only the append-only file needs.
 func TestStreamOfChanges(t *testing.T) {
 	l := mustStart(t, t.TempDir(), "aof-timestamp-enabled", "yes")
 	l.e.repl.Changes.SetBacklog(1 << 20)
@@ -47,8 +48,9 @@ func TestStreamOfChanges(t *testing.T) {
 	}
 }
 
-// TestWaitAOFBeforeThereIsOne: while the first base is being written nothing is safe yet, though the new increment is.
-func TestWaitAOFBeforeThereIsOne(t *testing.T) {
+// TestWaitAOFBeforeFirstBase: while the first base is being written nothing is durable, even though the new increment
+// is synced.
+func TestWaitAOFBeforeFirstBase(t *testing.T) {
 	l := mustStart(t, t.TempDir(), "appendonly", "no", "appendfsync", "always")
 	c := dial(t, l.address)
 	gate, open := latch(t)
@@ -61,8 +63,9 @@ func TestWaitAOFBeforeThereIsOne(t *testing.T) {
 	c.expect("*2\r\n:1\r\n:0\r\n", "waitaof", "1", "0", "0")
 }
 
-// TestNobodyReads: without a reader the store tells the log nothing, and what it was not told of begins another history.
-func TestNobodyReads(t *testing.T) {
+// TestChangeLogWithoutReaders: without a reader the store journals nothing, and an unjournaled write starts a new
+// history.
+func TestChangeLogWithoutReaders(t *testing.T) {
 	l := mustStart(t, t.TempDir())
 	c := dial(t, l.address)
 	c.expect("+OK\r\n", "set", "k", "1")
@@ -78,7 +81,8 @@ func TestNobodyReads(t *testing.T) {
 	}
 }
 
-// TestSlowReaderAcrossRewrites: what a slow replica has not read stays on the disk, though the log has been written anew, and goes when it has.
+// TestSlowReaderAcrossRewrites: data that a slow replica has not read stays on disk across AOF rewrites, and is deleted
+// once it has been read.
 func TestSlowReaderAcrossRewrites(t *testing.T) {
 	l := mustStart(t, t.TempDir())
 	all := l.e.repl.Changes.FollowNew(changelog.Observer, nil)
@@ -106,7 +110,7 @@ func TestSlowReaderAcrossRewrites(t *testing.T) {
 		}
 		want += read(all)
 		c.expect("+Background append only file rewriting started\r\n", "bgrewriteaof")
-		l.says("aof_rewrites:" + strconv.Itoa(i+2)) // the first one made the log
+		l.says("aof_rewrites:" + strconv.Itoa(i+2)) // the first rewrite created the log
 		l.until("it is over", func() bool { return l.e.data.Working() == persistence.NoJob })
 	}
 	history := func() int {
@@ -127,7 +131,8 @@ func TestSlowReaderAcrossRewrites(t *testing.T) {
 	all.Close()
 }
 
-// TestPingsInTheLog: what keeps replicas company is in the append-only file too, since its bytes count, and a start passes it by.
+// TestPingsInTheLog: replication heartbeats are in the append-only file too, because their bytes count toward the
+// offset. Loading skips them.
 func TestPingsInTheLog(t *testing.T) {
 	l := mustStart(t, t.TempDir())
 	c := dial(t, l.address)
@@ -140,7 +145,8 @@ func TestPingsInTheLog(t *testing.T) {
 	l.client().want("$1\r\n1\r\n", "get", "k")
 }
 
-// TestSlowReaderWithoutAFile: without an append-only file a slow replica gets what the ring has dropped from a spill in the data directory, of which nothing is left.
+// TestSlowReaderWithoutAFile: without an append-only file, a slow replica reads what the ring has dropped from a spill
+// file in the data directory, which is cleaned up afterwards.
 func TestSlowReaderWithoutAFile(t *testing.T) {
 	l := mustStart(t, t.TempDir(), "appendonly", "no", "save", "")
 	l.e.repl.Changes.SetBacklog(100_000)
@@ -172,8 +178,9 @@ func TestSlowReaderWithoutAFile(t *testing.T) {
 	}
 }
 
-// TestNothingBehindTheLastSnapshot: a server that is stopping says nothing more to its replicas, not even that a key has expired. They would be ahead of it when it is back.
-func TestNothingBehindTheLastSnapshot(t *testing.T) {
+// TestNothingReplicatedAfterFinalSnapshot: a server that is shutting down replicates nothing more, not even an expiry.
+// Its replicas would otherwise be ahead of it after the restart.
+func TestNothingReplicatedAfterFinalSnapshot(t *testing.T) {
 	l := mustStart(t, t.TempDir())
 	c := dial(t, l.address)
 	c.expect("+OK\r\n", "set", "k", "1", "px", "50")

@@ -10,7 +10,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 )
 
-// TestProposalsOfANewNode: what is refused since a node has not joined yet is proposed again, also if it has joined by the time that it is told. Then a refusal counts.
+// TestProposalsOfANewNode: a proposal that is rejected because the node has not joined yet is retried, even if the node
+// has joined by the time the rejection arrives. After that a rejection is final.
 func TestProposalsOfANewNode(t *testing.T) {
 	n := &newRig(t, core.Options{}).e.cluster
 	n.Routes.Store(clusternode.NewRoutes(&cluster.State{}, "a", true))

@@ -1,4 +1,4 @@
-// What a thousand nodes mean: sizes and times, which docs/cluster.md tells.
+// Benchmarks of a thousand-node cluster: the sizes and times in docs/cluster.md.
 
 package redis
 
@@ -14,7 +14,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 )
 
-// large makes a cluster of shards with two replicas each, one node of each in every zone, as entries of the log make it. Slots lie in whole ranges, or scattered as after years of moves.
+// large builds, through log entries, a cluster of shards with two replicas each and one node of each shard per zone.
+// Slots are in contiguous ranges, or scattered as after years of migrations.
 func large(b *testing.B, shards int, scattered bool) member.Agreement {
 	var a member.Agreement = clusternode.Agreement{&cluster.State{}}
 	step := func(c *cluster.Change) {
@@ -96,7 +97,7 @@ func BenchmarkThousandNodes(b *testing.B) {
 			}
 		})
 	}
-	b.Run("a lost zone", func(b *testing.B) { // every shard's primary was there: each gets another one, and each node that is gone is noted
+	b.Run("a lost zone", func(b *testing.B) { // the zone held every primary: each shard fails over, and each lost node is recorded
 		a := large(b, 333, false)
 		for range b.N {
 			now, entries := a, 0

@@ -8,8 +8,9 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 )
 
-// TestShardChannelsOnTheWay: a node that joins others first learns how their cluster was without it. Its subscribers stay, since it takes its slots along; they leave when it is forgotten.
-func TestShardChannelsOnTheWay(t *testing.T) {
+// TestShardChannelsDuringJoin: a joining node first receives the cluster state from before its join. Its subscribers
+// stay, because it keeps its slots. They are unsubscribed when the node is forgotten.
+func TestShardChannelsDuringJoin(t *testing.T) {
 	r := newRig(t, core.Options{Slots: true, Shards: 128})
 	r.serveAllSlots()
 	n := &r.e.cluster

@@ -1,4 +1,4 @@
-// CLUSTER's commands about keys and slots, with keys by slot and without.
+// Tests of the CLUSTER commands for keys and slots, with and without the per-slot key index.
 
 package redis
 
@@ -40,7 +40,7 @@ func TestClusterSlots(t *testing.T) {
 	f.want("-"+errClusterSelect.Error()+"\r\n", "select", "1")
 }
 
-// Several databases: the commands about slots are of the one that is selected, but for FLUSHSLOT.
+// With several databases, slot commands apply to the selected one, except for FLUSHSLOT.
 func TestDatabasesBySlot(t *testing.T) {
 	r, j := newRig(t, core.Options{Slots: true, Shards: 128, Databases: 3}), &tape{}
 	r.serveAllSlots()
@@ -54,7 +54,7 @@ func TestDatabasesBySlot(t *testing.T) {
 	if c.e.store.InSlot(15891) != 3 {
 		t.Errorf("the slot has %d keys", c.e.store.InSlot(15891))
 	}
-	to := r.e.NewApplier(0) // as of a server that this node is to replace
+	to := r.e.NewApplier(0) // as from a server that this node will replace
 	if err := to.Run([]replay.Command{{Words: [][]byte{[]byte("SWAPDB"), []byte("1"), []byte("0")}}}); err != nil || to.Failed.N > 0 {
 		t.Error(err, to.Failed)
 	}
@@ -74,7 +74,8 @@ func TestNoSlotsWithoutClusterMode(t *testing.T) {
 	}
 }
 
-// A server that is in no cluster answers clients in cluster mode as a cluster of one shard, if it is told of its nodes, and other clients as ever.
+// A standalone server that knows its nodes appears to cluster clients as a cluster of one shard. Other clients see no
+// difference.
 func TestSingleShard(t *testing.T) {
 	r := newRig(t, core.Options{})
 	c := r.client()
@@ -91,7 +92,7 @@ func TestSingleShard(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 	c.want(":15891\r\n", "cluster", "keyslot", "{t}a")
-	c.want("+OK\r\n", "mset", "a", "1", "b", "2") // of two slots
+	c.want("+OK\r\n", "mset", "a", "1", "b", "2") // keys in two slots
 	c.want("-"+clusternode.ErrNoCluster.Error()+"\r\n", "cluster", "reset")
 	if err := r.set.Set("cluster-nodes", ""); err != nil {
 		t.Fatal(err)
@@ -99,7 +100,7 @@ func TestSingleShard(t *testing.T) {
 	c.want("-"+clusternode.ErrNoCluster.Error()+"\r\n", "cluster", "slots")
 }
 
-// Clients are sent to the address that a node has for their kind, other nodes to that of the node.
+// Clients are redirected to a node's address for their kind of client; other nodes use the node's own address.
 func TestClientsHaveTheirOwnAddresses(t *testing.T) {
 	r := clusterRig(t)
 	there := &cluster.Shard{ID: "there", Group: &group.State{Primary: "far", Members: []group.Member{{ID: "far", Host: "10.0.0.2", Port: 7000, TLSPort: 7001,
@@ -126,8 +127,8 @@ func TestClientsHaveTheirOwnAddresses(t *testing.T) {
 	}
 }
 
-// What changes nothing needs no other node: DELSLOTS for slots that another one serves, and SETSLOT for a closed slot.
-func TestSlotsThatStay(t *testing.T) {
+// No-ops need no other node: DELSLOTS for slots that another node serves, and SETSLOT for a stable slot.
+func TestNoOpSlotChanges(t *testing.T) {
 	r := clusterRig(t)
 	there := &cluster.Shard{ID: "there", Group: &group.State{Primary: "far", Members: []group.Member{{ID: "far", Port: 7000}}}}
 	there.Slots.Add(0, 99)

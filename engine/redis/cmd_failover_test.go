@@ -9,8 +9,9 @@ import (
 	"github.com/cachesrv/cachesrv/engine/changelog"
 )
 
-// TestTheStreamRestsWhileTheRoleChanges: a question of WAIT behind what the next primary has would cost this server all data again, and one in a primary's stream would shift it.
-func TestTheStreamRestsWhileTheRoleChanges(t *testing.T) {
+// TestNoGetAckDuringRoleChange: a GETACK for WAIT beyond the next primary's offset would force this server into a full
+// sync, and one inside a primary's stream would shift its offsets.
+func TestNoGetAckDuringRoleChange(t *testing.T) {
 	primary, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -47,8 +48,9 @@ func TestTheStreamRestsWhileTheRoleChanges(t *testing.T) {
 	}
 }
 
-// TestNothingIsSaidWithoutALease: a member that has stood still may have been replaced. One PING more than its heir has would cost it all data.
-func TestNothingIsSaidWithoutALease(t *testing.T) {
+// TestNoHeartbeatWithoutALease: a member that has stalled may have been replaced. One PING beyond its successor's
+// offset would force it into a full sync.
+func TestNoHeartbeatWithoutALease(t *testing.T) {
 	e := newRig(t, core.Options{}).e
 	e.repl.ExpectReplicas()
 	e.repl.Group.Leases.Store(true)

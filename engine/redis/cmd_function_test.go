@@ -28,7 +28,8 @@ func TestFunctionsAreFoundInAnyCase(t *testing.T) {
 	c.want("-ERR unknown subcommand or wrong number of arguments for 'flush'. Try FUNCTION HELP.\r\n", "function", "flush", "sync", "x")
 }
 
-// TestScriptsOfAReplica refuses what a script says of itself, before it runs, with the words for any other command.
+// TestScriptsOfAReplica: a script is rejected by its declared flags before it runs, with the same error as any other
+// command.
 func TestScriptsOfAReplica(t *testing.T) {
 	const (
 		readOnly = "-READONLY You can't write against a read only replica.\r\n"
@@ -49,7 +50,8 @@ func TestScriptsOfAReplica(t *testing.T) {
 	c.want("-ERR Can not execute the command on a stale replica\r\n", "eval", stale, "0", "get")
 }
 
-// TestManyLibraries: functions are found, replaced and gone among hundreds, and an interpreter keeps few that nobody can call any more.
+// TestManyLibraries: functions are found, replaced and deleted among hundreds, and an interpreter retains few
+// unreachable ones.
 func TestManyLibraries(t *testing.T) {
 	r := newRig(t, core.Options{})
 	c := r.client()

@@ -72,8 +72,9 @@ func TestClaimWhileReading(t *testing.T) {
 	c.want("*-1\r\n", "XREADGROUP", "GROUP", "g", "c", "CLAIM", "9223372036854775807", "STREAMS", "x", ">")
 }
 
-// TestNobodyClaimsDuringAPause: who waits for an entry to be old enough looks by himself, and that changes data.
-func TestNobodyClaimsDuringAPause(t *testing.T) {
+// TestNoClaimDuringAPause: a client that waits for an entry to be idle long enough rechecks on its own, and claiming is
+// a write.
+func TestNoClaimDuringAPause(t *testing.T) {
 	r := newRig(t, core.Options{})
 	address := r.listen()
 	worker, waiter := dial(t, address), dial(t, address)
@@ -100,7 +101,8 @@ func TestNobodyClaimsDuringAPause(t *testing.T) {
 	waiter.expect("*1\r\n*2\r\n$1\r\nx\r\n*1\r\n*4\r\n$3\r\n1-1\r\n")
 }
 
-// TestClaimWhileWaiting: who waits gets an entry when it has been pending for long enough, also one that was handed out after the wait began.
+// TestClaimWhileWaiting: a blocked client gets an entry once it has been pending long enough, even one that was
+// delivered after the wait began.
 func TestClaimWhileWaiting(t *testing.T) {
 	r := newRig(t, core.Options{})
 	address := r.listen()
@@ -116,7 +118,7 @@ func TestClaimWhileWaiting(t *testing.T) {
 	worker.expect("*2\r\n"+bulk("1-1")+fmt.Sprintf(entry, 2), "EXEC")
 	for range 2 {
 		r.now.Add(20)
-		waiter.expect(fmt.Sprintf(entry, 4) + ":") // for how long it was pending
+		waiter.expect(fmt.Sprintf(entry, 4) + ":") // its idle time
 		for range 2 {
 			if _, err := waiter.r.ReadString('\n'); err != nil {
 				t.Fatal(err)
@@ -126,7 +128,8 @@ func TestClaimWhileWaiting(t *testing.T) {
 	}
 }
 
-// TestClaimOfTheOldest compares with a plain list: the oldest deliveries come first, those of one moment in the order of their ids, and deleted entries not at all.
+// TestClaimOfTheOldest compares with a plain list: the oldest deliveries come first, ties are ordered by id, and
+// deleted entries are skipped.
 func TestClaimOfTheOldest(t *testing.T) {
 	r := newRig(t, core.Options{})
 	c, rnd := r.client(), rand.New(rand.NewPCG(5, 6))
@@ -192,7 +195,7 @@ func TestCommandlog(t *testing.T) {
 	if e.took != int64(len(bulk(long))) || strings.Join(e.args, " ") != "get a" {
 		t.Errorf("%+v", e)
 	}
-	w.expect("+OK\r\n", "config", "set", "commandlog-request-larger-than", "14", "commandlog-reply-larger-than", "-1") // now each is looked at
+	w.expect("+OK\r\n", "config", "set", "commandlog-request-larger-than", "14", "commandlog-reply-larger-than", "-1") // now every command is checked
 	w.expect("+PONG\r\n", "ping")
 	w.expect(":3\r\n", "commandlog", "len", "large-request") // with the CONFIG SET
 	w.expect("+OK\r\n", "commandlog", "reset", "large-reply")
@@ -201,7 +204,7 @@ func TestCommandlog(t *testing.T) {
 	w.expect("-ERR count should be greater than or equal to -1\r\n", "commandlog", "get", "-2", "slow")
 }
 
-// TestImportSource: while data is imported a key that is due stays, for those who import it.
+// TestImportSource: during an import, an expired key stays visible to the importing clients.
 func TestImportSource(t *testing.T) {
 	r := newRig(t, core.Options{})
 	c := r.client()
@@ -246,13 +249,14 @@ func TestClientFilters(t *testing.T) {
 	}
 }
 
-// returnedStream is what DUMP of redis-server 8.8 gives for a stream of three entries that c has read: it has given back 1-3 as FATAL, then 1-1 as FAIL.
+// returnedStream is the DUMP payload of redis-server 8.8 for a stream of three entries that c has read. c has released
+// 1-3 as FATAL, then 1-1 as FAIL.
 const returnedStream = "\x1b\x01\x10\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\xc3\x29\x33\x11\x33\x00\x00\x00\x14\x00\x03\x01\x00\x01\x01\x01\x81\x61\x02\x00\x01\x02\x20\x0a\x05\x00\x01\x81\x62\x02\x04\x60\x0a\x20\x15\xc0\x0a\x00\x02\x60\x0a\x01\x01\xff\x03" +
 	"\x01\x03\x01\x01\x00\x00\x03\x01\x01\x67\x01\x03\x03\x03\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x02\xe9\x7c\xc7\xa9\xa2\x01\x00\x00\x01" +
 	"\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x81\x7f\xff\xff\xff\xff\xff\xff\xff\x01\x01\x63\xe9\x7c\xc7\xa9\xa2\x01\x00\x00\xe9\x7c\xc7\xa9\xa2\x01\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00" +
 	"\x00\x00\x00\x00\x02\x02\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x40\x64\x40\x64\x00\x00\x00\x0e\x00\x7d\x26\x28\xf4\x05\x77\xe5\x75"
 
-// A count that is as great as can be stays so.
+// A count at its maximum stays there.
 func TestStreamsWithReturnedEntries(t *testing.T) {
 	c := newRig(t, core.Options{}).client()
 	c.want("+OK\r\n", "RESTORE", "x", "0", returnedStream)

@@ -8,7 +8,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 )
 
-// TestReplicaofInATransaction: what comes after EXEC meets the new role.
+// TestReplicaofInATransaction: commands after EXEC see the new role.
 func TestReplicaofInATransaction(t *testing.T) {
 	primary, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -20,7 +20,7 @@ func TestReplicaofInATransaction(t *testing.T) {
 	transaction := func(want string, orders ...[]string) {
 		t.Helper()
 		c.want("+OK\r\n", "multi")
-		c.want("+QUEUED\r\n", "get", "k") // its lock is what the change of roles has to wait for
+		c.want("+QUEUED\r\n", "get", "k") // the role change has to wait for its lock
 		for _, order := range orders {
 			c.want("+QUEUED\r\n", order...)
 		}
@@ -34,7 +34,8 @@ func TestReplicaofInATransaction(t *testing.T) {
 	transaction("-READONLY You can't write against a read only replica.\r\n", follow, lead, follow)
 }
 
-// TestExecIsRedirected: a transaction that has begun on a primary ends where that is a replica by now, and the client learns where to begin it again.
+// TestExecIsRedirected: a transaction that began on a primary is aborted if the server has become a replica, and the
+// client is redirected.
 func TestExecIsRedirected(t *testing.T) {
 	primary, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -52,8 +53,9 @@ func TestExecIsRedirected(t *testing.T) {
 	c.want("-ERR EXEC without MULTI\r\n", "exec")
 }
 
-// TestARoleIsToldWhenItIsPlayed: who reads that this server is a primary can write at once, and one that goes from one primary to another is none in between.
-func TestARoleIsToldWhenItIsPlayed(t *testing.T) {
+// TestRoleIsReportedOnceEffective: a client that sees the primary role can write at once, and a replica that switches
+// primaries never reports that role in between.
+func TestRoleIsReportedOnceEffective(t *testing.T) {
 	primary, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -67,7 +69,7 @@ func TestARoleIsToldWhenItIsPlayed(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, change := range []func() error{func() error { return follow("localhost") }, f.Promote} {
-		f.Step.Lock() // something of the stream is being applied
+		f.Step.Lock() // simulates the applier at work
 		changed := make(chan error, 1)
 		go func() { changed <- change() }()
 		eventually(t, "the link is to end", f.Switching)
@@ -97,8 +99,9 @@ func TestARoleIsToldWhenItIsPlayed(t *testing.T) {
 	}
 }
 
-// TestWhoHasNoRoleYetIsNoPrimary: a member of a group that cannot reach the others may be told by none of them who leads, and must not be taken for that by those who look for it.
-func TestWhoHasNoRoleYetIsNoPrimary(t *testing.T) {
+// TestMemberWithoutRoleIsNotPrimary: a group member that cannot reach the others may never learn the primary, and
+// clients that search for the primary must not mistake it for one.
+func TestMemberWithoutRoleIsNotPrimary(t *testing.T) {
 	r := newRig(t, core.Options{})
 	c, f := r.client(), r.e.repl.Replica
 	r.e.repl.Group.On = true

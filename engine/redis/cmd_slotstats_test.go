@@ -1,4 +1,5 @@
-// Tests of the cluster commands that came with Valkey: CLUSTER SLOT-STATS, CLUSTER FLUSHSLOT and CLUSTERSCAN, answered as by valkey-server 9.1.
+// Tests of the cluster commands that came with Valkey: CLUSTER SLOT-STATS, CLUSTER FLUSHSLOT and CLUSTERSCAN, answered
+// as by valkey-server 9.1.
 
 package redis
 
@@ -20,7 +21,7 @@ func clusterRig(t *testing.T) *rig {
 	return r
 }
 
-// answers runs requests and compares the replies. Of a reply that is to end in … only the beginning counts.
+// answers runs requests and compares the replies. An expected reply that ends in … is a prefix.
 func (f *fake) answers(t *testing.T, list [][2]string) {
 	t.Helper()
 	for _, x := range list {
@@ -57,8 +58,8 @@ func TestSlotStats(t *testing.T) {
 	f.want("-"+clusternode.ErrNoCluster.Error()+"\r\n", "cluster", "slot-stats", "slotsrange", "0", "1")
 }
 
-// TestSlotUse counts bytes as they go over the wire, and only while the setting is on.
-func TestSlotUse(t *testing.T) {
+// TestSlotUsage counts bytes as they go over the wire, and only while the setting is on.
+func TestSlotUsage(t *testing.T) {
 	r := clusterRig(t)
 	c := r.client()
 	use := func() (in, out int64) {
@@ -75,7 +76,7 @@ func TestSlotUse(t *testing.T) {
 		{[][]string{{"multi"}, {"set", "a", "1"}, {"get", "a"}, {"exec"}}, 15 + 27 + 20 + 14, 16},
 		{[][]string{{"lpush", "a", "1"}}, 29, 68},
 		{[][]string{{"spublish", "a", "hello"}}, 36, 4},
-		{[][]string{{"eval", "#!lua\nredis.call('set','a','1')", "0"}}, 59, 5}, // the slot shows only while it runs
+		{[][]string{{"eval", "#!lua\nredis.call('set','a','1')", "0"}}, 59, 5}, // the slot is known only at run time
 		{[][]string{{"ping"}, {"get", "b"}, {"get", "a", "b"}}, 0, 0},
 	} {
 		c.want("+OK\r\n", "config", "resetstat")
@@ -98,8 +99,9 @@ func TestSlotUse(t *testing.T) {
 	}
 }
 
-// TestSlotUseLater counts clients that wait when they have their reply, and a replica what its primary sends.
-func TestSlotUseLater(t *testing.T) {
+// TestSlotUsageOfBlockedAndReplicated: blocked clients count when they get their reply, and a replica counts what its
+// primary sends.
+func TestSlotUsageOfBlockedAndReplicated(t *testing.T) {
 	r := clusterRig(t)
 	b := &blockRig{r, t, r.listen(), map[string]*wire{}}
 	c := r.client()
@@ -194,7 +196,7 @@ func TestClusterScan(t *testing.T) {
 		c.want("+OK\r\n", "set", name, "v")
 	}
 	c.do("rpush", "list", "x")
-	// walk calls until the cursor is 0 again, and gives the names.
+	// walk scans until the cursor is 0 again, and returns the names.
 	walk := func(options ...string) (names []string) {
 		for cursor, calls := "0", 0; calls == 0 || cursor != "0"; calls++ {
 			lines := slices.DeleteFunc(strings.Split(c.do(append([]string{"clusterscan", cursor}, options...)...), "\r\n"), func(line string) bool {
@@ -216,7 +218,7 @@ func TestClusterScan(t *testing.T) {
 	if names := walk("slot", "15495", "count", "7"); len(names) != 100 {
 		t.Errorf("%d keys of the slot, want 100: %q", len(names), names)
 	}
-	// Elsewhere a position means nothing: the slot begins anew.
+	// A position is meaningless on another node: the scan of the slot restarts.
 	begin := c.do("clusterscan", "0-{a}-0", "count", "5")
 	c.want(begin, "clusterscan", "another-{a}-64", "count", "5")
 	c.answers(t, [][2]string{{"multi", "+OK\r\n"}, {"set {a}0 v", "+QUEUED\r\n"}, {"clusterscan 0-{a}-0 count 1000 slot 15495", "+QUEUED\r\n"}, {"exec", "*2\r\n+OK\r\n*2\r\n$1\r\n0\r\n*100\r\n…"}})

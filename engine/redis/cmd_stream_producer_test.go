@@ -1,4 +1,4 @@
-// Producers and what consumers give back: replies, recorded commands and payloads of redis-server 8.8.
+// Stream producers and released entries: replies, recorded commands and payloads of redis-server 8.8.
 
 package redis
 
@@ -17,8 +17,9 @@ import (
 
 var consumerTime = regexp.MustCompile(`(seen-time|active-time)\r\n:\d+`)
 
-// TestStreamsAsInTheOriginal runs the requests of testdata/streams.txt, each with the reply that redis-server 8.8 gives; @ stands for an empty word.
-func TestStreamsAsInTheOriginal(t *testing.T) {
+// TestStreamsMatchRedis runs the requests of testdata/streams.txt, each with the reply of redis-server 8.8. @ stands
+// for an empty word.
+func TestStreamsMatchRedis(t *testing.T) {
 	text, err := os.ReadFile("testdata/streams.txt")
 	if err != nil {
 		t.Fatal(err)
@@ -43,7 +44,8 @@ func TestStreamsAsInTheOriginal(t *testing.T) {
 	}
 }
 
-// TestRecordedProducers runs what redis-server 8.8 sends to its replicas. What came twice stands there with an asterisk: that must add nothing, even if the first time was long ago.
+// TestRecordedProducers applies what redis-server 8.8 sends to its replicas. A duplicate is replicated with an asterisk
+// as its id, and must add nothing even if the original is long past.
 func TestRecordedProducers(t *testing.T) {
 	r := newRig(t, core.Options{})
 	a := r.e.NewApplier(0)
@@ -81,8 +83,8 @@ func TestProducersAreRecorded(t *testing.T) {
 	}
 }
 
-// TestMessagesAreForgotten: after the time that is set a message is a new one.
-func TestMessagesAreForgotten(t *testing.T) {
+// TestProducerMessagesExpire: after the configured duration a duplicate counts as a new message.
+func TestProducerMessagesExpire(t *testing.T) {
 	r := newRig(t, core.Options{})
 	c := r.client()
 	add := func(want int64, seq int) {
@@ -99,11 +101,13 @@ func TestMessagesAreForgotten(t *testing.T) {
 	add(first+100_001, 0)
 }
 
-// sentStream is what DUMP of redis-server 8.8 gives for a stream to which p has sent one and two, and q something with IDMPAUTO; two came twice.
+// sentStream is the DUMP payload of redis-server 8.8 for a stream to which p has sent one and two, and q a message with
+// IDMPAUTO. two was sent twice.
 const sentStream = "1b011000005af3107a3fff0000000000000000c32e3e113e0000001900040100010101816102000102200a05000181620204600a2015c00a0002e0010a0003600a0101ff04" +
 	"8100005af3107a3fff038100005af3107a3fff00000004004064406402017002036f6e658100005af3107a3fff010374776f8100005af3107a3fff0201710110d6d908589f096a8947096f2ddd9dc09c8100005af3107a3fff0303010e00228992ba042c083e"
 
-// TestStreamKinds: a stream is written as Redis 7 and earlier builds read it, unless it has what came later.
+// TestStreamKinds: a stream is written in the format that Redis 7 and earlier builds read, unless it uses newer
+// features.
 func TestStreamKinds(t *testing.T) {
 	r := newRig(t, core.Options{})
 	c := r.client()
@@ -124,7 +128,7 @@ func TestStreamKinds(t *testing.T) {
 	kind(rdb.KindStream4)
 	c.want(bulk(fmt.Sprintf("%d-0", r.now.Load())), "xadd", "copy", "idmp", "p", "one", "*", "f", "v")
 	r.now.Add(101_000)
-	kind(rdb.KindStream2) // everything is forgotten
+	kind(rdb.KindStream2) // all producer state has expired
 	c.do("xcfgset", "s", "idmp-maxsize", "7")
 	kind(rdb.KindStream4)
 	c.do("xgroup", "create", "s", "g", "0")

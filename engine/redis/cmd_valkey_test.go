@@ -1,4 +1,5 @@
-// What Valkey needs: numbers as it can read them, and the commands that came with it, answered as by valkey-server 9.1.
+// Valkey compatibility: number formats that it can parse, and the commands that it introduced, with the replies of
+// valkey-server 9.1.
 
 package redis
 
@@ -31,7 +32,8 @@ func journals(t *testing.T, list [][2]string) {
 	}
 }
 
-// TestNumbersInDecimal: Valkey refuses hexadecimal numbers and blanks in front, so neither gets into the journal. Members may look like anything.
+// TestNumbersInDecimal: Valkey rejects hexadecimal numbers and leading spaces, so neither reaches the journal. Members
+// are left unchanged.
 func TestNumbersInDecimal(t *testing.T) {
 	journals(t, [][2]string{
 		{"ZADD z 0x10 0x10 -0X1.8p1 b 1 c", "ZADD z 16 0x10 -3 b 1 c"}, {"ZINCRBY z 0x10 b", "ZINCRBY z 16 b"}, {"ZADD z INCR 0x1p-1 b", "ZADD z INCR 0.5 b"},
@@ -79,7 +81,8 @@ func TestValkeyCommands(t *testing.T) {
 	c.want("_\r\n", "SET", "s", "w", "IFEQ", "x")
 }
 
-// TestValkeyCommandsRecorded: files and replicas of servers without these commands get some that they know, and many keys in one piece.
+// TestValkeyCommandsRecorded: files and replicas get equivalent commands that older servers know, and multi-key writes
+// stay atomic.
 func TestValkeyCommandsRecorded(t *testing.T) {
 	journals(t, [][2]string{
 		{"SET s a", "SET s a"}, {"SET s b IFEQ a", "SET s b"}, {"SET s c IFEQ a", ""}, {"SET s c IFEQ b EXAT 1800000000", "SET s c PXAT 1800000000000"}, {"DELIFEQ s x", ""},

@@ -214,7 +214,7 @@ func (c conformance) snapshot(t *testing.T) {
 			t.Errorf("checking version %d: %v, %d unsupported records", version, err, s.ModuleRecords)
 		}
 
-		// The service deals snapshots out to shards without knowing the types.
+		// The service distributes snapshots to shards without knowing the types.
 		var dealt bytes.Buffer
 		dealer := rdb.NewDealer([]io.Writer{&dealt}, func(*rdb.Record) (int, error) { return 0, nil })
 		if err := errors.Join(dealer.Deal(bytes.NewReader(file)), dealer.Close()); err != nil {

@@ -1,4 +1,4 @@
-// Tests of requests that wait until a node knows its place.
+// Tests of requests that wait until a node has its cluster state.
 
 package redis
 
@@ -11,7 +11,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 )
 
-// TestAskingWaitsToo: a client that was sent for a key of an open slot to a node which has just started again gets it there as soon as that has heard of its cluster.
+// TestAskingWaitsToo: a client that was redirected with ASK to a node that has just restarted is served as soon as that
+// node has its cluster state.
 func TestAskingWaitsToo(t *testing.T) {
 	r := newRig(t, core.Options{Slots: true, Shards: 128})
 	r.serveAllSlots()

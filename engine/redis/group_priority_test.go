@@ -1,4 +1,4 @@
-// What a member tells its group about itself.
+// Tests of the failover priority that a member reports to its group.
 
 package redis
 
@@ -8,7 +8,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 )
 
-func TestAReplicaThatNeverTakesOverByItself(t *testing.T) {
+func TestReplicaExcludedFromAutomaticFailover(t *testing.T) {
 	r := newRig(t, core.Options{})
 	if got := r.e.repl.Group.Place().Priority; got != 100 {
 		t.Errorf("priority %d", got)
@@ -23,5 +23,5 @@ func TestAReplicaThatNeverTakesOverByItself(t *testing.T) {
 	if got := r.e.repl.Group.Place().Priority; got != 0 {
 		t.Errorf("priority %d", got)
 	}
-	r.e.cluster.On, r.e.repl.Cluster = false, nil // it has joined none that it could leave
+	r.e.cluster.On, r.e.repl.Cluster = false, nil // it has not joined a cluster that it could leave
 }

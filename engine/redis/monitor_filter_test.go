@@ -8,7 +8,8 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 )
 
-// TestMonitorFilters: each monitor is shown what it asked for, and what comes after that shows that nothing else was.
+// TestMonitorFilters: each monitor receives the matching commands, and the next reply proves that it received no
+// others.
 func TestMonitorFilters(t *testing.T) {
 	r := newRig(t, core.Options{Databases: 16})
 	address := r.listen()

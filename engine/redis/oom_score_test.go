@@ -1,4 +1,4 @@
-// Tests of the score by which the kernel chooses what to end.
+// Tests of the OOM score adjustment.
 
 package redis
 

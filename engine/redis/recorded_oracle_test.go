@@ -1,4 +1,4 @@
-// What is recorded is there for others too: redis-server 7.0 loads the append-only file, and follows the stream.
+// Compatibility of recorded commands: redis-server 7.0 loads the append-only file and applies the replication stream.
 
 package redis
 
@@ -10,7 +10,8 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 )
 
-// newerChanges are requests that write with options, or payloads, which redis-server 7.0 does not know. The last of a line is the one.
+// newerChanges are writes with options or payloads that redis-server 7.0 does not know. The last command of a line is
+// the one under test.
 var newerChanges = []string{
 	"SET a x; SET a y IFEQ x", "SET a x; SET a y IFNE y GET", "SET a x; SET a y IFDNE 0000000000000000", "MSETEX 2 a x b y NX KEEPTTL", "MSETEX 1 a x",
 	"HSETEX a FIELDS 2 f v g w", "HSET a f v; HSETEX a KEEPTTL FIELDS 1 f w", "HSET a f v; HSETEX a XX FXX FIELDS 1 f w", "HSETEX a PXAT 1 FIELDS 1 f w",
@@ -23,17 +24,18 @@ var newerChanges = []string{
 	"RESTORE a 0 @set", "RESTORE a 10000 @set REPLACE", "RESTORE a 0 @set ABSTTL", "FUNCTION FLUSH; FUNCTION RESTORE @functions", "FUNCTION RESTORE @functions FLUSH",
 }
 
-// newerPayloads are what DUMP and FUNCTION DUMP of valkey-server 9.1 give.
+// newerPayloads are the output of DUMP and FUNCTION DUMP of valkey-server 9.1.
 var newerPayloads = map[string]string{
 	"@set":       "\x14\r\r\x00\x00\x00\x02\x00\x81x\x02\x81y\x02\xffP\x00\xbae/\x89\xb45\x19\xf7",
 	"@functions": "\xf5@B#!lua name=l\nredis.register_function('f', function() return 1 end)P\x00\xad\xbf\xa1w\xc1\x13L\x16",
 }
 
-// timedFields are the commands of changes whose effect that server cannot have: its hashes have no fields that expire.
+// timedFields are the commands in changes that redis-server 7.0 cannot reproduce, because it has no hash field TTLs.
 var timedFields = map[string]bool{"hexpire": true, "hpexpire": true, "hgetex": true, "hpersist": true, "hsetex": true}
 
-// TestTheOriginalReplaysWhatIsRecorded runs every command that writes, and has redis-server do what was recorded: it refuses nothing, and has the same data then.
-func TestTheOriginalReplaysWhatIsRecorded(t *testing.T) {
+// TestRedisReplaysRecordedCommands runs every write command and replays the records on redis-server, which must accept
+// them all and end up with the same data.
+func TestRedisReplaysRecordedCommands(t *testing.T) {
 	original, _ := startOriginal(t)
 	r, slotted := newRig(t, core.Options{}), clusterRig(t)
 	for name, line := range changes {

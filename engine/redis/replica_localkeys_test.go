@@ -14,8 +14,8 @@ func (r *rig) becomeReplica() {
 	r.e.updateExpiry()
 }
 
-// TestOwnKeysOfAReplicaExpire: nobody else removes what clients have written on a replica.
-func TestOwnKeysOfAReplicaExpire(t *testing.T) {
+// TestLocalKeysOfAReplicaExpire: only the replica can expire the keys that clients wrote on it.
+func TestLocalKeysOfAReplicaExpire(t *testing.T) {
 	r := newRig(t, core.Options{})
 	c := r.client()
 	c.do("set", "theirs", "v", "px", "10")
@@ -30,7 +30,7 @@ func TestOwnKeysOfAReplicaExpire(t *testing.T) {
 	c.want(":1\r\n", "move", "moved", "1")
 	r.now.Add(20)
 	r.e.repl.LocalKeys.Expire(&r.e.repl)
-	c.want(":3\r\n", "dbsize") // that of the primary stays until the primary says that it has gone
+	c.want(":3\r\n", "dbsize") // the primary's key stays until the primary replicates its deletion
 	c.want(":2\r\n", "exists", "soon", "script", "later", "never", "theirs")
 	c.do("select", "1")
 	c.want(":0\r\n", "dbsize")

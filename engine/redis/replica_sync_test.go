@@ -9,8 +9,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 )
 
-// TestWritesAreTakenOnceAReplicaIsOnline: also before the replicas are counted the next time.
-func TestWritesAreTakenOnceAReplicaIsOnline(t *testing.T) {
+// TestWritesAreAcceptedOnceAReplicaIsOnline: even before the next periodic count of replicas.
+func TestWritesAreAcceptedOnceAReplicaIsOnline(t *testing.T) {
 	r := newRig(t, core.Options{})
 	r.setting("min-replicas-to-write", "1")
 	c := r.client()
@@ -21,6 +21,6 @@ func TestWritesAreTakenOnceAReplicaIsOnline(t *testing.T) {
 	r.e.repl.Primary.Add(l)
 	c.want("+OK\r\n", "set", "k", "v")
 	r.e.repl.Primary.Mu.Lock()
-	r.e.repl.Primary.List = nil // it has no connection to end
+	r.e.repl.Primary.List = nil // it has no connection to close
 	r.e.repl.Primary.Mu.Unlock()
 }

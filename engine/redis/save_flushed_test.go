@@ -29,12 +29,12 @@ func (r *rig) keysOnDisk() int64 {
 	return s.Total()
 }
 
-func TestFlushedDataStaysAway(t *testing.T) {
+func TestFlushedDataStaysDeleted(t *testing.T) {
 	for _, row := range []struct {
 		name  string
 		rules string
 		lines string
-		want  int64 // keys in the snapshot when the last reply is there; 3 have been saved
+		want  int64 // keys in the snapshot after the last reply; 3 were saved before
 	}{
 		{"FLUSHALL", "3600 1", "flushall", 0},
 		{"ASYNC", "3600 1", "flushall async", 0},
@@ -83,8 +83,9 @@ func slowSave(t *testing.T, rules string) (*rig, *fake) {
 	return r, c
 }
 
-// TestFlushEndsABackgroundSave, and without save rules leaves the file of before, and the count of changes, as the original does.
-func TestFlushEndsABackgroundSave(t *testing.T) {
+// TestFlushAbortsABackgroundSave: without save rules it also keeps the previous file and the change count, as Redis
+// does.
+func TestFlushAbortsABackgroundSave(t *testing.T) {
 	for _, row := range []struct {
 		rules string
 		disk  int64
@@ -104,7 +105,7 @@ func TestFlushEndsABackgroundSave(t *testing.T) {
 	}
 }
 
-// TestFlushDuringSave: who waits for a snapshot gets one, without what was thrown away.
+// TestFlushDuringSave: a caller that waits for a snapshot gets one, without the flushed data.
 func TestFlushDuringSave(t *testing.T) {
 	for _, rules := range []string{"3600 1", ""} {
 		r, c := slowSave(t, rules)

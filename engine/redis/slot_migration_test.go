@@ -1,4 +1,4 @@
-// Tests of moving slots between two real servers. A arbiter takes the place of the cluster's log.
+// Tests of slot migration between two real servers. An arbiter replaces the cluster's Raft log.
 
 package redis
 
@@ -25,15 +25,15 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 )
 
-// arbiter decides how moves end, once and for all, and tells both sides one after the other.
+// arbiter makes the final decision on each migration and notifies the two sides in turn.
 type arbiter struct {
 	sides []*rig
-	first int    // who is told first
-	agree func() // called at a handover: the target has all that the source has, and nobody writes
+	first int    // the side that is notified first
+	agree func() // called at a handover: the target is in sync with the source, and writes are paused
 
 	mu     sync.Mutex
 	handed map[string]bool
-	closed <-chan struct{} // while it is open nothing can be decided; nil: always
+	closed <-chan struct{} // decisions block until it is closed; nil never blocks
 }
 
 var errCalledOff = errors.New("the move was called off")
@@ -69,7 +69,7 @@ func (d *arbiter) decide(move string, handed bool, reason string) (was bool) {
 	return handed
 }
 
-// outcome waits until a move has been decided and both sides are done with it.
+// outcome waits until a migration has been decided and both sides have finished it.
 func (d *arbiter) outcome(t *testing.T, move string) (handed bool, why string) {
 	t.Helper()
 	for _, r := range d.sides {
@@ -92,17 +92,17 @@ func (r *rig) until(what string, is func() bool) {
 	}
 }
 
-// pair is two servers between which slots move.
+// pair is two servers between which slots migrate.
 type pair struct {
 	*arbiter
 	t     *testing.T
 	addr  [2]string
 	slots core.Slots
 	n     int
-	clock sync.Mutex // held to change the time, which is the same on both, or to have it stand still
+	clock sync.Mutex // held to advance or freeze the time, which both servers share
 }
 
-// movingTags are hash tags whose slots move, stayingTags those of slots that stay where they are.
+// movingTags are hash tags whose slots migrate; the slots of stayingTags do not.
 var movingTags, stayingTags = []string{"a", "b", "c", "d"}, []string{"v", "w", "x"}
 
 func newPair(t *testing.T) *pair {
@@ -122,7 +122,7 @@ func newPair(t *testing.T) *pair {
 	return p
 }
 
-// move begins to move the slots from one of the servers to the other.
+// move starts migrating the slots from one server to the other.
 func (p *pair) move(from int) (id string) {
 	p.n++
 	host, port, _ := net.SplitHostPort(p.addr[from])
@@ -137,7 +137,7 @@ func (p *pair) move(from int) (id string) {
 // content describes all keys of some tags' slots on one server.
 func (p *pair) content(side int, tags []string) string {
 	f := p.sides[side].client()
-	f.repl.Link = &replication.ReplicaLink{} // no pause is for it
+	f.repl.Link = &replication.ReplicaLink{} // exempt from pauses
 	var lines []string
 	for _, tag := range tags {
 		for db := range p.sides[side].store.Databases() {
@@ -162,7 +162,7 @@ func (p *pair) contentOf(f *fake, db int, tag string) (lines []string) {
 	for _, name := range names {
 		kind := f.do("type", name)
 		if kind == "+none\r\n" {
-			continue // it has expired, and nobody has removed it yet
+			continue // expired but not yet removed
 		}
 		line := fmt.Sprint(db, " ", name, " ", kind, f.do("pexpiretime", name), f.do("debug", "digest-value", name))
 		switch kind {
@@ -171,7 +171,7 @@ func (p *pair) contentOf(f *fake, db int, tag string) (lines []string) {
 		case "+hash\r\n":
 			fields := strings.Fields(texts(f.do("hkeys", name)))
 			if len(fields) == 0 {
-				continue // all have expired, and nobody has removed it yet
+				continue // all expired but not yet removed
 			}
 			slices.Sort(fields)
 			line += f.do(append([]string{"hpexpiretime", name, "fields", strconv.Itoa(len(fields))}, fields...)...)
@@ -181,7 +181,7 @@ func (p *pair) contentOf(f *fake, db int, tag string) (lines []string) {
 	return lines
 }
 
-// pass lets time pass.
+// pass advances the clock.
 func (p *pair) pass(ms int64) {
 	p.clock.Lock()
 	defer p.clock.Unlock()
@@ -190,7 +190,7 @@ func (p *pair) pass(ms int64) {
 	}
 }
 
-// tagged gives a request its keys in the slot of a tag; "": it is one that cannot be in a cluster.
+// tagged puts the keys of a request in the slot of a tag. It returns "" for a request that is invalid in a cluster.
 func (p *pair) tagged(line, tag string) string {
 	var words [][]byte
 	for _, w := range wordsOfRequest(line) {
@@ -247,7 +247,7 @@ func (p *pair) load(side int, seed uint64, tags []string, stop *atomic.Bool) {
 	}
 }
 
-// turnAway ends the connections whose requests wait on a server: a cluster tells them where their slots are now.
+// turnAway closes the connections with paused requests on a server. A real cluster would redirect them.
 func (p *pair) turnAway(side int) {
 	e := p.sides[side].e
 	e.pause.mu.Lock()
@@ -257,7 +257,7 @@ func (p *pair) turnAway(side int) {
 	}
 }
 
-// big makes collections that go in pieces, and others that a snapshot reads apart.
+// big creates collections that migrate in pieces, and others that a snapshot reads separately.
 func (p *pair) big(side int, tag string) {
 	f := p.sides[side].client()
 	value := strings.Repeat("v", 100)
@@ -276,8 +276,9 @@ func (p *pair) big(side int, tag string) {
 	f.do("set", "{"+tag+"}text", strings.Repeat(value, 10_000))
 }
 
-// TestMoveSlots has random commands of every type run on the slots while they move: at the handover both sides have the same, and afterwards the target alone.
-func TestMoveSlots(t *testing.T) {
+// TestMigrateSlots runs random commands of every type on the slots while they migrate. At the handover both sides have
+// the same data; afterwards only the target has it.
+func TestMigrateSlots(t *testing.T) {
 	t.Run("all at once", func(t *testing.T) { moveUnderLoad(t, clusternode.SlotBatchBytes) })
 	t.Run("one by one, changes from the disk", func(t *testing.T) { moveUnderLoad(t, 1) })
 }
@@ -285,7 +286,7 @@ func TestMoveSlots(t *testing.T) {
 func moveUnderLoad(t *testing.T, atOnce int64) {
 	p := newPair(t)
 	p.sides[0].e.cluster.Migrations.BatchBytes = atOnce
-	p.sides[0].setting("rdb-key-save-delay", "500") // much is written while a slot is being read
+	p.sides[0].setting("rdb-key-save-delay", "500") // many writes arrive while a slot is being read
 	p.big(0, "a")
 	staying := p.sides[0].client()
 	staying.do("set", "{v}stays", "here")
@@ -330,8 +331,9 @@ func moveUnderLoad(t *testing.T, atOnce int64) {
 	}
 }
 
-// TestMoveTakesWhatIsDue: a request whose round began before something was due may be recorded behind the copy of its slot. Here the clock goes back for it.
-func TestMoveTakesWhatIsDue(t *testing.T) {
+// TestMigrationCopiesExpiredKeys: a request whose batch began before a key expired may be recorded after the copy of
+// its slot. The test moves the clock back to simulate that.
+func TestMigrationCopiesExpiredKeys(t *testing.T) {
 	p := newPair(t)
 	from := p.sides[0]
 	c := from.client()
@@ -379,7 +381,7 @@ func TestMoveTakesWhatIsDue(t *testing.T) {
 	}
 }
 
-// held is how many keys of the moving slots a server has.
+// held returns how many keys of the migrating slots a server has.
 func (p *pair) held(side int) (n int) {
 	for _, tag := range movingTags {
 		n += p.sides[side].store.InSlot(core.Slot([]byte(tag)))
@@ -387,8 +389,9 @@ func (p *pair) held(side int) (n int) {
 	return n
 }
 
-// TestMovesEndAtEveryStep breaks moves off in each state of each side: by the connection, or by a user. Afterwards one of the two has all keys, and the other none.
-func TestMovesEndAtEveryStep(t *testing.T) {
+// TestMigrationAbortsAtEveryStep aborts migrations in each state of each side, by a disconnect or by a user. Afterwards
+// one server has all keys and the other none.
+func TestMigrationAbortsAtEveryStep(t *testing.T) {
 	p := newPair(t)
 	p.big(0, "a")
 	p.sides[0].client().do("set", "{b}key", "value")
@@ -427,7 +430,7 @@ func TestMovesEndAtEveryStep(t *testing.T) {
 		}
 		p.sides[1-owner].until("the other side is empty after "+step.state, func() bool { return p.held(1-owner) == 0 })
 		sameLines(t, before, p.content(owner, movingTags))
-		p.sides[owner].client().want("+OK\r\n", "set", "{b}key", "value") // nothing waits any more
+		p.sides[owner].client().want("+OK\r\n", "set", "{b}key", "value") // no request is paused any more
 		for i, r := range p.sides {
 			if n := r.store.Items(); n != p.held(i) {
 				t.Errorf("after %s: server %d shows %d keys and has %d", step.state, i, n, p.held(i))
@@ -436,8 +439,9 @@ func TestMovesEndAtEveryStep(t *testing.T) {
 	}
 }
 
-// TestMoveWithoutDecision: while nobody can decide, requests that write to the slots wait on the source, and all for them on the target; others do not. Then they go on.
-func TestMoveWithoutDecision(t *testing.T) {
+// TestMigrationWithoutDecision: while no decision is possible, the source pauses writes to the slots and the target
+// pauses all requests for them. Other requests run, and the paused ones resume afterwards.
+func TestMigrationWithoutDecision(t *testing.T) {
 	p := newPair(t)
 	p.sides[0].client().do("set", "{a}key", "old")
 	closed, open := latch(t)
@@ -467,8 +471,8 @@ func TestMoveWithoutDecision(t *testing.T) {
 	writer.closed()
 }
 
-// TestMovesAreNoNews: a key that moves is neither made nor deleted, for those who are told of such things.
-func TestMovesAreNoNews(t *testing.T) {
+// TestMigrationCausesNoNotifications: a migrated key is reported neither as created nor as deleted.
+func TestMigrationCausesNoNotifications(t *testing.T) {
 	p := newPair(t)
 	p.sides[0].client().do("mset", "{a}1", "x", "{a}2", "y")
 	var listeners [2]*wire
@@ -487,7 +491,8 @@ func TestMovesAreNoNews(t *testing.T) {
 	}
 }
 
-// TestRemovedKeysAreRecorded by name, since not every replica or reader of the append-only file knows a command for a whole slot. What is served here again stays.
+// TestRemovedKeysAreRecorded by name, since not every replica or reader of the append-only file knows a command for a
+// whole slot. Keys of slots that this node serves again are kept.
 func TestRemovedKeysAreRecorded(t *testing.T) {
 	r, j := newRig(t, core.Options{Slots: true, Shards: 128}), &tape{}
 	r.client().want("+OK\r\n", "mset", "{a}1", "x", "{b}1", "y")
@@ -509,7 +514,7 @@ func TestRemovedKeysAreRecorded(t *testing.T) {
 	r.client().want(bulk("y"), "get", "{b}1")
 }
 
-// TestVacateWaits: keys that come one by one would go with those that are being removed.
+// TestVacateWaits: keys that arrive individually would be deleted along with those that are being cleaned up.
 func TestVacateWaits(t *testing.T) {
 	r := newRig(t, core.Options{Slots: true, Shards: 128})
 	c := r.client()
@@ -522,7 +527,7 @@ func TestVacateWaits(t *testing.T) {
 	for _, tag := range movingTags[:2] {
 		slots.Add(core.Slot([]byte(tag)), core.Slot([]byte(tag)))
 	}
-	m.Removing = true // as yet by nobody
+	m.Removing = true // but no cleanup is running yet
 	m.Drop(&slots)
 	if !m.Removes(at) {
 		t.Fatal("nothing is removed")
@@ -536,11 +541,12 @@ func TestVacateWaits(t *testing.T) {
 	c.want(bulk("1"), "get", "{a}new")
 }
 
-// TestAwaitedSlotsComeFirst: a client's loop stands still while it waits for a slot, and other slots may have much to remove.
+// TestAwaitedSlotsComeFirst: a client's event loop stalls while it waits for a slot, and other slots may have many keys
+// to remove.
 func TestAwaitedSlotsComeFirst(t *testing.T) {
 	r := newRig(t, core.Options{Slots: true, Shards: 128})
 	m := &r.e.cluster.Migrations
-	m.Removing = true // it is the test that does it
+	m.Removing = true // the test does the cleanup
 	var slots core.Slots
 	for _, tag := range movingTags {
 		r.client().do("set", tag, "1")
@@ -555,8 +561,8 @@ func TestAwaitedSlotsComeFirst(t *testing.T) {
 	}
 }
 
-// TestStraysDoNotMakeWay: keys that are nowhere else do not go for those of the same slot on another node.
-func TestStraysDoNotMakeWay(t *testing.T) {
+// TestImportKeepsStrayKeys: keys that exist nowhere else are not deleted to import the same slot from another node.
+func TestImportKeepsStrayKeys(t *testing.T) {
 	r := clusterRig(t)
 	r.client().want("+OK\r\n", "set", "a", "moved when somebody ended that")
 	slot := core.Slot([]byte("a"))
@@ -570,8 +576,9 @@ func TestStraysDoNotMakeWay(t *testing.T) {
 	}
 }
 
-// TestMoveMakesWayFirst: the source begins to send when what the target had of the slots is gone. Else it would wait, and with it those who write there.
-func TestMoveMakesWayFirst(t *testing.T) {
+// TestMigrationClearsTargetFirst: the source starts sending only after the target has deleted its old keys of the
+// slots. Otherwise the source would stall, and its writers with it.
+func TestMigrationClearsTargetFirst(t *testing.T) {
 	p := newPair(t)
 	p.sides[0].client().do("set", "{a}key", "value")
 	old := p.sides[1].client()
@@ -590,8 +597,8 @@ func TestMoveMakesWayFirst(t *testing.T) {
 	p.sides[1].client().want(bulk("value"), "get", "{a}key")
 }
 
-// TestMoveToFewerDatabases: what the target has no place for ends the move, and stays where it is.
-func TestMoveToFewerDatabases(t *testing.T) {
+// TestMigrationToFewerDatabases: keys in a database that the target lacks fail the migration and stay on the source.
+func TestMigrationToFewerDatabases(t *testing.T) {
 	p := newPair(t)
 	less := newRig(t, core.Options{Slots: true, Shards: 128})
 	less.e.cluster.Migrations.Committer = p.arbiter
@@ -635,7 +642,7 @@ func TestMigrationToLeavingTarget(t *testing.T) {
 	}
 }
 
-// TestSlotFilterSelects: a target hears of another database with the first change that needs it, also from within a transaction.
+// TestSlotFilterSelects: a target receives a SELECT with the first change that needs it, even inside a transaction.
 func TestSlotFilterSelects(t *testing.T) {
 	stream := func(lines ...string) (out string) {
 		for _, line := range lines {

@@ -12,7 +12,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine/delivery"
 )
 
-// TestSlowlogIsDelivered: entries go to the place that was named, without secrets, as text and with the members of ElastiCache's log.
+// TestSlowlogIsDelivered: entries reach the configured destination without secrets, as text and with the fields of
+// ElastiCache's log.
 func TestSlowlogIsDelivered(t *testing.T) {
 	for _, test := range []struct {
 		json bool
@@ -43,7 +44,7 @@ func TestSlowlogIsDelivered(t *testing.T) {
 	}
 }
 
-// last gives the last n lines.
+// last returns the last n lines.
 func last(text []byte, n int) []byte {
 	for i := len(text) - 2; i >= 0; i-- {
 		if text[i] == '\n' {

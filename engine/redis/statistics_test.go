@@ -1,4 +1,4 @@
-// Tests of the statistics of commands that do not come as requests of their own: inside of EXEC and scripts, and for clients that were blocked.
+// Tests of the statistics of commands inside EXEC and scripts, and of commands of blocked clients.
 
 package redis
 
@@ -14,7 +14,8 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 )
 
-// statistics are the commands' calls, rejected and failed calls, the errors by code, hits and misses, and what the slow log has.
+// statistics returns the calls, rejected calls and failed calls of each command, the errors by code, hits and misses,
+// and the slow log.
 func (r *rig) statistics() string {
 	var rows []string
 	for _, cmd := range r.e.table.Rows {
@@ -50,7 +51,7 @@ func (r *rig) statistics() string {
 	return b.String()
 }
 
-// TestStatisticsOfInnerCommands has what redis-server 7.0.15 counts.
+// TestStatisticsOfInnerCommands expects the counts of redis-server 7.0.15.
 func TestStatisticsOfInnerCommands(t *testing.T) {
 	for _, x := range []struct {
 		requests []string
@@ -81,7 +82,8 @@ func TestStatisticsOfInnerCommands(t *testing.T) {
 	}
 }
 
-// TestStatisticsOfServedClients: a blocked command counts when it is served, and is in the slow log with the client that waited.
+// TestStatisticsOfServedClients: a blocked command counts when it is served, and is in the slow log with the client
+// that waited.
 func TestStatisticsOfServedClients(t *testing.T) {
 	r := newRig(t, core.Options{})
 	address := r.listen()
@@ -111,11 +113,11 @@ func TestStatisticsOfServedClients(t *testing.T) {
 	t.Errorf("%+v", r.e.slow.entries)
 }
 
-// TestLookupsOfARetriedCommand: a command that asks for room and runs again has looked its key up once.
+// TestLookupsOfARetriedCommand: a command that is retried after eviction counts one key lookup.
 func TestLookupsOfARetriedCommand(t *testing.T) {
 	r := newRig(t, core.Options{Policy: "volatile-lru"})
 	c := r.client()
-	c.do("set", "old", strings.Repeat("x", 100_000), "ex", "100") // the one that may go
+	c.do("set", "old", strings.Repeat("x", 100_000), "ex", "100") // the only evictable key
 	c.do("set", "k", strings.Repeat("x", 50_000))
 	r.store.SetMaxMemory(r.store.Memory().Used + 10_000)
 	c.do("get", "k")
@@ -125,7 +127,8 @@ func TestLookupsOfARetriedCommand(t *testing.T) {
 	}
 }
 
-// TestStatisticsOfAReplica: what comes from the primary counts as it does on a replica of redis-server 7.0.15, each command of a transaction too. What a log brings at a start does not.
+// TestStatisticsOfAReplica: commands from the primary count as on a replica of redis-server 7.0.15, including each
+// command of a transaction. Commands replayed from the AOF at startup do not.
 func TestStatisticsOfAReplica(t *testing.T) {
 	stream := request("select", "1") + request("set", "a", "b") + request("set", "a", "c") + request("multi") + request("incr", "n") + request("incr", "n") + request("lpush", "l", "x") + request("exec") + request("set", "a", "d")
 	for _, x := range []struct {

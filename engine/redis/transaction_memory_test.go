@@ -8,7 +8,8 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 )
 
-// TestLargeTransactionLeavesLittleGarbage: a queued INCR needs 69 bytes; spare capacity, which is not resident, counts here too.
+// TestLargeTransactionLeavesLittleGarbage: a queued INCR needs 69 bytes; spare capacity, which is not resident, counts
+// here too.
 func TestLargeTransactionLeavesLittleGarbage(t *testing.T) {
 	c := newRig(t, core.Options{}).client()
 	const batches, each = 60, 1000

@@ -1,4 +1,4 @@
-// Tests of the rows of types: none is half filled in, and no two say the same.
+// Tests of the type descriptors: each is complete, and no two conflict.
 
 package redis
 
@@ -10,7 +10,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
-func TestTypesAreWhole(t *testing.T) {
+func TestTypeDescriptorsAreComplete(t *testing.T) {
 	names, stored := map[string]bool{}, map[rdb.Type]bool{}
 	types := command.NewTable(families()).Types
 	for i := range core.Types {
