@@ -61,7 +61,7 @@ func cmdCACHESRVTOP(c *client) error {
 	return nil
 }
 
-// report replies with one string per line. Lines that describe other lines start with #.
+// report replies with one string per line. Header lines start with #.
 func (c *client) report(lines []insight.Line) {
 	c.Array(len(lines))
 	for i := range lines {

@@ -57,15 +57,15 @@ func (c *Context) BlockTime(b []byte) (ms int64, err error) {
 	return ms, nil
 }
 
-// Waiter is a blocked client as its command's Ready function sees it. The client writes it before it blocks, and
-// whoever changes one of the keys reads it, under that key's lock.
+// Waiter is a blocked client as its command's Ready function sees it. The client writes it before it blocks, and any
+// goroutine that changes one of the keys reads it, under that key's lock.
 type Waiter struct {
 	DB   int
 	Args [][]byte // a copy of the request
 
 	Streams int          // XREAD and XREADGROUP: how many; their names and then their IDs are the last arguments
 	GroupAt int          // XREADGROUP: the index of the group in Args
-	MinIdle int64        // XREADGROUP CLAIM: pending entries that are idle for so many ms end the wait; otherwise -1
+	MinIdle int64        // XREADGROUP CLAIM: pending entries idle for this many ms end the wait; otherwise -1
 	Soon    atomic.Int64 // in how many ms an entry will have been idle that long; 0: none is pending
 }
 

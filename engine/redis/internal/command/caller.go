@@ -8,7 +8,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine"
 )
 
-// Commit has the cluster agree on a change, outside of the store: that has to be free for what follows from it.
+// Commit runs f, which commits a change in the cluster, outside of the store: applying the change needs the store.
 func (c Caller) Commit(f func() error) error {
 	var err error
 	run := func() { err = f() }

@@ -11,7 +11,8 @@ func (c *Context) Record(words ...[]byte) { c.Replaced = words }
 // Limited tells whether there is a limit at all, for bounds that cost something.
 func (c *Context) Limited() bool { return c.Server.Store.MaxMemory() > 0 }
 
-// Tell hands the journal one of several commands that stand for this one. Call it without words where a change is not for the journal.
+// Tell hands the journal one of several commands that stand for this one. Call it without words where a change is not
+// for the journal.
 func (c *Context) Tell(words ...[]byte) {
 	c.Told = true
 	if len(words) > 0 {

@@ -1,4 +1,4 @@
-// The keyspace events of Redis 8 that say more than a key and a name: overwritten, type_changed, and the fields of hashes.
+// The keyspace events of Redis 8 that carry more than a key and a name: overwritten, type_changed, and hash fields.
 
 package command
 
@@ -15,7 +15,7 @@ type pendingEvent struct {
 	replaced []byte    // name of a key that existed and gets a new value; aliases the request
 	existed  bool      // replaced is set: a name may be empty
 	was      core.Type // of its old value
-	fields   [][]byte  // of a hash, that were changed; they alias the request
+	fields   [][]byte  // the changed hash fields; they alias the request
 }
 
 // Overwriting is called before a key's whole value is replaced. The key's next event then comes with "overwritten".

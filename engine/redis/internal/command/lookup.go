@@ -10,7 +10,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/value"
 )
 
-// StoreNothing ends a command whose result is empty: its destination, the first key, is no more. The journal gets the command.
+// StoreNothing ends a command whose result is empty by deleting its destination, the first key. The command is
+// journaled.
 func (c *Context) StoreNothing() {
 	if c.Tx.Delete(c.DB, c.Keys[0]) {
 		c.Changed(1)
@@ -19,7 +20,7 @@ func (c *Context) StoreNothing() {
 	c.Integer(0)
 }
 
-// DeleteFirst deletes the first key, which exists. The journal gets that, whatever the command is.
+// DeleteFirst deletes the first key, which exists. The deletion is journaled instead of the command.
 func (c *Context) DeleteFirst() {
 	c.Tx.Delete(c.DB, c.Keys[0])
 	c.Changed(1)
@@ -29,7 +30,8 @@ func (c *Context) DeleteFirst() {
 	}
 }
 
-// OneDatabase tells that this is a node of a cluster that has only database 0, as usual: then the commands that lead to others are refused as such.
+// OneDatabase reports whether this is a cluster node with only database 0, the default. Commands that refer to other
+// databases are then rejected outright.
 func (s *Server) OneDatabase() bool { return s.Store.Slotted() && s.Store.Databases() == 1 }
 
 // DbIndex reads a database number.
@@ -112,7 +114,8 @@ func (c *Context) Inspect(n int) core.Item {
 	return it
 }
 
-// Place looks the n-th key up for a command on a collection of a type; write: for one that may change it, which is no hit or miss.
+// Place looks the n-th key up for a command on a collection of a type; write: for one that may change it, which is no
+// hit or miss.
 func (c *Context) Place(n int, typ core.Type, write bool) (value.Place, error) {
 	it := c.Tx.Read(c.DB, c.Keys[n])
 	if !write {

@@ -1,16 +1,16 @@
-// Replies that name the same thing several times.
+// Replies to requests that name the same key or field several times.
 
 package command
 
-// Repeats bounds what a request adds to its reply by naming a key or field more than once. What is named once is replied however long that makes
-// the reply: it is no more than there is.
+// Repeats bounds what a request adds to its reply by naming a key or field more than once. Names that occur once are
+// not limited, because their reply cannot exceed the stored data.
 type Repeats struct {
 	Start int                 // where the reply begins
 	seen  map[string]struct{} // names so far; nil while the reply is short
-	bytes int                 // of the reply, for names that had been seen
+	bytes int                 // reply bytes for repeated names
 }
 
-// Over takes note of the reply to names[i], which begins at mark, and tells whether there is too much that repeats.
+// Over records the reply to names[i], which begins at mark, and reports whether the repeats exceed the limit.
 func (r *Repeats) Over(c *Context, names [][]byte, i, mark int) bool {
 	size := len(c.W.Out) - r.Start
 	if size <= c.Server.MaxReply {
@@ -21,7 +21,7 @@ func (r *Repeats) Over(c *Context, names [][]byte, i, mark int) bool {
 		for _, name := range names[:i] {
 			r.seen[string(name)] = struct{}{}
 		}
-		if i > 0 { // repeats so far are taken to be as long as the others
+		if i > 0 { // assume that the repeats so far have the average length
 			r.bytes = (mark - r.Start) / i * (i - len(r.seen))
 		}
 	}

@@ -92,7 +92,7 @@ func StateOf[T State](s *Server) T {
 	panic("command: no family has started a state of this type")
 }
 
-// Drain waits until everybody who is in the store has left it.
+// Drain waits until every goroutine that is in the store has left it.
 func (s *Server) Drain() {
 	tx := s.Store.NewTx()
 	tx.Enter()

@@ -1,4 +1,4 @@
-// BITOP's operations in which the first value, or how many have a bit, counts: DIFF, DIFF1, ANDOR and ONE.
+// The BITOP operations that depend on the first source or on how many sources have a bit: DIFF, DIFF1, ANDOR and ONE.
 
 package bitmaps
 
@@ -45,14 +45,14 @@ func bitopApart(c *command.Context) error {
 	if err := strs.Put(c, 0, result, "set"); err != nil {
 		return err
 	}
-	if c.Tx.Journalling() { // not everybody knows the operation
+	if c.Tx.Journalling() { // older servers do not know the operation
 		c.Record([]byte("SET"), c.Args[2], result)
 	}
 	c.Integer(int64(size))
 	return nil
 }
 
-// combined is the result, in memory of its own: the destination may be a source.
+// combined returns the result in a new buffer, because the destination may be a source.
 func combined(name string, size int, values [][]byte) []byte {
 	out := make([]byte, size)
 	if name == "ONE" {

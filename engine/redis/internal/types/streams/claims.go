@@ -1,4 +1,4 @@
-// claims: which pending entries of a group were delivered longest ago, for XREADGROUP CLAIM.
+// claims: a cache of each group's oldest pending deliveries, for XREADGROUP CLAIM.
 
 package streams
 
@@ -14,14 +14,14 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/value"
 )
 
-// A group's pending entries are ordered by their ids. To find the oldest delivery all of them are looked at; some more are then remembered, so that not every
-// XREADGROUP CLAIM does so, nor every client that waits in one.
+// A group's pending entries are ordered by id, so finding the oldest delivery takes a full scan. The scan caches
+// additional entries, so that not every XREADGROUP CLAIM or blocked client has to repeat it.
 const (
 	ClaimsKept   = 256  // entries of a group
-	claimsGroups = 1000 // beyond so many all are forgotten
+	claimsGroups = 1000 // beyond this many groups the cache is cleared
 )
 
-// claims has the oldest deliveries of groups, by their places.
+// claims caches the oldest deliveries of groups, keyed by Group.Place.
 type claims struct {
 	groups *xsync.MapOf[uint64, *oldest]
 }
@@ -37,11 +37,12 @@ func (cs *claims) Close() { cs.groups.Clear() }
 
 // oldest is guarded by the lock of the stream's key.
 type oldest struct {
-	list []delivered // the oldest first; what was acknowledged, claimed or deleted since is passed over
-	rest int64       // nothing else that is pending was delivered before this
+	list []delivered // oldest first; entries acknowledged, claimed or deleted since are skipped
+	rest int64       // no other pending entry was delivered before this time
 }
 
-// delivered is a pending entry and when it was handed out, in Unix ms; what was given back has its turn, which is before all times.
+// delivered is a pending entry and its delivery time in Unix ms. A released entry has its release order instead, which
+// sorts before all times.
 type delivered struct {
 	id stream.ID
 	at int64
@@ -59,7 +60,8 @@ func (cs *claims) of(g stream.Group) *oldest {
 	return o
 }
 
-// forget is for a group that has got a pending entry older than now; forgetAll for one that came with entries, and may lie where another was.
+// forget invalidates a group that has gained a pending entry with a past delivery time. forgetAll is for a group that
+// was created with entries, which may reuse the address of another.
 func (cs *claims) forget(g stream.Group) { cs.groups.Delete(g.Place()) }
 func (cs *claims) forgetAll() {
 	if cs.groups.Size() > 0 {
@@ -67,14 +69,14 @@ func (cs *claims) forgetAll() {
 	}
 }
 
-// claimable gives the pending entries of a group that nobody has acknowledged for minIdle ms, the oldest delivery first, count at most unless that is 0. soon is in
-// how many ms there may be more, if there are none now.
+// claimable returns up to count (0: all) pending entries of a group that have been idle for minIdle ms, oldest delivery
+// first. If there are none, soon is the number of ms until there may be one.
 func claimable(c *command.Context, s *value.Stream, g stream.Group, minIdle, count int64) (ids []stream.ID, soon int64) {
 	now := c.Tx.Now()
 	until, o := now-minIdle, claimsOf(c).of(g)
 	few := min(count, ClaimsKept)
 	if count == 0 || count > ClaimsKept {
-		few = 1 // if there is one, all are looked at
+		few = 1 // if there is one, a full scan follows
 	}
 	if ids, soon = o.take(s, g, until, few); int64(len(ids)) < few && o.rest <= until {
 		o.list, o.rest = oldestOf(s, g, math.MaxInt64, ClaimsKept), now
@@ -93,7 +95,7 @@ func claimable(c *command.Context, s *value.Stream, g stream.Group, minIdle, cou
 	return ids, 0
 }
 
-// take gives some of the entries that were delivered until then, or in how many ms there may be one.
+// take returns up to count entries delivered no later than until, or the number of ms before there may be one.
 func (o *oldest) take(s *value.Stream, g stream.Group, until, count int64) (ids []stream.ID, soon int64) {
 	passed := 0
 	for i, d := range o.list {
@@ -117,13 +119,14 @@ func (o *oldest) take(s *value.Stream, g stream.Group, until, count int64) (ids 
 	return ids, soon
 }
 
-// oldestOf looks at all that a group has pending, for the oldest deliveries until then: count at most, unless that is 0. Deleted entries are left out.
+// oldestOf scans a group's pending entries and returns up to count (0: all) of the oldest deliveries no later than
+// until. It skips deleted entries.
 func oldestOf(s *value.Stream, g stream.Group, until, count int64) (list []delivered) {
 	sort := func() {
 		slices.SortStableFunc(list, func(x, y delivered) int { return cmp.Compare(x.at, y.at) })
 		if count > 0 && int64(len(list)) >= count {
 			list = list[:count]
-			until = min(until, list[count-1].at-1) // what was delivered at the same time as the last comes behind it
+			until = min(until, list[count-1].at-1) // later entries with the same delivery time sort after the last one
 		}
 	}
 	all := g.Pending()

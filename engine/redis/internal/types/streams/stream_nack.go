@@ -1,4 +1,4 @@
-// XNACK: consumers give back what they cannot process.
+// XNACK: consumers release entries that they cannot process.
 
 package streams
 
@@ -15,16 +15,16 @@ import (
 
 // release is what XNACK does with entries.
 type release struct {
-	count func(int64) int64 // of deliveries, after an entry was given back
+	count func(int64) int64 // the delivery count of a released entry
 	force bool              // also entries that are not pending
 	ids   []stream.ID
 }
 
-// releaseModes are the ways to count the delivery that came to nothing.
+// releaseModes are the ways to count the failed delivery.
 var releaseModes = map[string]func(int64) int64{
 	"silent": func(n int64) int64 { return max(n-1, 0) }, // it does not count
 	"fail":   func(n int64) int64 { return n },
-	"fatal":  func(int64) int64 { return math.MaxInt64 }, // nobody can process the entry
+	"fatal":  func(int64) int64 { return math.MaxInt64 }, // no consumer can process the entry
 }
 
 // parse reads the mode, and IDS numids id …, RETRYCOUNT and FORCE in any order.
@@ -95,7 +95,7 @@ func cmdXNACK(c *command.Context) error {
 	if n > 0 {
 		c.Changed(n)
 		claimsOf(c).forget(g)
-		c.Tx.Reconsider(c.DB, c.Keys[0]) // those who wait with CLAIM
+		c.Tx.Reconsider(c.DB, c.Keys[0]) // wakes clients blocked with CLAIM
 	}
 	c.Integer(int64(n))
 	return nil

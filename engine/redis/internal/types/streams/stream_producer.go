@@ -1,4 +1,4 @@
-// XADD IDMP, XCFGSET and XIDMPRECORD: what producers send twice is added once.
+// XADD IDMP, XCFGSET and XIDMPRECORD: idempotent producers, whose duplicate messages are added only once.
 
 package streams
 
@@ -13,24 +13,26 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/value"
 )
 
-// The greatest window of a stream.
+// The maximum deduplication window of a stream.
 const (
 	mostSeconds  = 86_400
 	mostMessages = 10_000
 )
 
-// window is for how long a stream remembers messages, and how many.
+// window returns how long a stream remembers messages, and how many.
 func window(c *command.Context, s *value.Stream) stream.Window {
 	return s.Window(c.Server.Limits.Window())
 }
 
-// producerArgs are what XADD's options IDMP and IDMPAUTO say: who sends the entry, and the message's name. With IDMPAUTO that follows from its fields.
+// producerArgs holds XADD's options IDMP and IDMPAUTO: the producer and the message name. IDMPAUTO derives the name
+// from the fields.
 type producerArgs struct {
 	name, message []byte
 	auto          bool
 }
 
-// option takes IDMP or IDMPAUTO at the start of args, and gives how many words that were: 0, it is neither.
+// option parses IDMP or IDMPAUTO at the start of args. It returns the number of words consumed, or 0 for any other
+// word.
 func (p *producerArgs) option(args [][]byte) (n int, err error) {
 	switch {
 	case len(args) > 2 && command.EqualFold(args[0], "idmp"):
@@ -56,11 +58,11 @@ func (p *producerArgs) option(args [][]byte) (n int, err error) {
 	return n, nil
 }
 
-// sentBefore replies the entry that a message has become already, if it has.
+// sentBefore replies with the id of the existing entry if the message is a duplicate.
 func sentBefore(c *command.Context, a *addArgs, s *value.Stream) (bool, error) {
 	id, ok := s.Find(a.from.name, a.from.message, c.Tx.Now(), window(c, s), c.Tx.Hash)
 	if c.Tx.Replays() {
-		ok = !a.given // whoever recorded it has written the id of a new entry in place of the asterisk
+		ok = !a.given // the recording server replaced the asterisk with the id only for a new entry
 	}
 	if !ok {
 		return false, nil
@@ -76,8 +78,8 @@ func sentBefore(c *command.Context, a *addArgs, s *value.Stream) (bool, error) {
 	return true, nil
 }
 
-// contentName is the name of a message for IDMPAUTO, as redis-server makes it, so that producers can go on where its data has gone. The order of fields
-// makes no difference.
+// contentName derives the message name for IDMPAUTO as redis-server does, so that producers can continue on data
+// imported from it. The order of fields does not matter.
 func contentName(fields [][]byte) []byte {
 	var sum, mix xxh3.Uint128
 	var b []byte

@@ -1,4 +1,4 @@
-// XDELEX and XACKDEL: deleting entries with an eye on the groups that have them pending. XADD and XTRIM have the same options.
+// XDELEX and XACKDEL: deletion that respects the groups' pending entries. XADD and XTRIM have the same options.
 
 package streams
 
@@ -11,17 +11,17 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/value"
 )
 
-// references is what becomes of the groups' pending entries when one is deleted from the stream.
+// references is the policy for the groups' pending entries when an entry is deleted from the stream.
 type references uint8
 
 const (
-	noReferences references = iota // not said: they are kept
+	noReferences references = iota // not specified: they are kept
 	keepReferences
 	dropReferences
-	ackedOnly // an entry goes only if all groups have got and acknowledged it
+	ackedOnly // delete only entries that all groups have read and acknowledged
 )
 
-// option takes KEEPREF, DELREF or ACKED, of which only one may be given.
+// option parses KEEPREF, DELREF or ACKED, of which only one may be given.
 func (r *references) option(word []byte) bool {
 	given := noReferences
 	switch {
@@ -48,7 +48,7 @@ const (
 	entryKept    = 2 // some group still needs it
 )
 
-// deletion is a change of a stream in which entries go, and what the journal gets of it: commands that older servers know as well.
+// deletion collects the entries that a command deletes, to journal them as commands that older servers also know.
 type deletion struct {
 	refs    references
 	deleted [][]byte            // ids
@@ -101,7 +101,8 @@ func cmdXACKDEL(c *command.Context) error {
 	return deleteEntries(c, &d, ids, c.Args[2])
 }
 
-// deleteEntries does both. With a group, it acknowledges for that first, and what is not pending there is not known.
+// deleteEntries implements XDELEX and XACKDEL. With a group, it first acknowledges each entry there; an entry that is
+// not pending in that group is reported as unknown.
 func deleteEntries(c *command.Context, d *deletion, ids []stream.ID, group []byte) error {
 	s, err := findStream(c, 0)
 	if err != nil {
@@ -149,7 +150,7 @@ func deleteEntries(c *command.Context, d *deletion, ids []stream.ID, group []byt
 	return nil
 }
 
-// needed tells whether a group has not got an entry yet, or not acknowledged it.
+// needed reports whether some group has not yet read or acknowledged an entry.
 func (d *deletion) needed(s *value.Stream, id stream.ID) bool {
 	for i := range s.Groups() {
 		if g := s.GroupAt(i); g.Last().Less(id) || g.Nack(id).Ok() {
@@ -159,7 +160,8 @@ func (d *deletion) needed(s *value.Stream, id stream.ID) bool {
 	return false
 }
 
-// delete takes an entry out if that is wanted, with its references if those are to go; false: none has gone.
+// delete removes an entry if the policy allows it, and its references with DELREF. It reports whether the entry was
+// removed.
 func (d *deletion) delete(s *value.Stream, id stream.ID) bool {
 	if d.refs == ackedOnly && d.needed(s, id) {
 		return false
@@ -196,7 +198,7 @@ func (d *deletion) settle(s *value.Stream) {
 	}
 }
 
-// tellDeletion counts what has changed, and gives it to the journal.
+// tellDeletion counts the changes and journals them.
 func tellDeletion(c *command.Context, d *deletion) {
 	c.Changed(len(d.deleted))
 	for _, ids := range d.acked {
@@ -215,7 +217,7 @@ func tellDeletion(c *command.Context, d *deletion) {
 	c.Host.TellAtOnce(list)
 }
 
-// trim takes the oldest entries out one by one, as the references allow.
+// trim removes the oldest entries one by one, as the reference policy allows.
 func (d *deletion) trim(s *value.Stream, t stream.Trim) (n int64) {
 	if t.Limit == 0 {
 		t.Limit = math.MaxInt64

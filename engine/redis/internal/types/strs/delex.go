@@ -13,7 +13,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-// valueCondition is IFEQ or IFNE with what a string is compared with, or IFDEQ or IFDNE with what its digest is. A key that is not there has no value, so it differs.
+// valueCondition is IFEQ or IFNE with a value to compare, or IFDEQ or IFDNE with a digest. A missing key has no value,
+// so it always differs.
 type valueCondition struct {
 	given, differs, digest bool
 	operand                []byte
@@ -24,7 +25,7 @@ var valueConditions = [...]struct {
 	differs, digest bool
 }{{word: "ifeq"}, {word: "ifne", differs: true}, {word: "ifdeq", digest: true}, {word: "ifdne", differs: true, digest: true}}
 
-// option takes one of them with its operand.
+// option parses one condition with its operand.
 func (v *valueCondition) option(s *command.Scanner) bool {
 	for _, k := range &valueConditions {
 		if operand, ok := s.Option(k.word); ok {
@@ -38,7 +39,7 @@ func (v *valueCondition) option(s *command.Scanner) bool {
 	return false
 }
 
-// met compares. The item is a string, or not there.
+// met evaluates the condition. The item is a string or missing.
 func (v *valueCondition) met(it core.Item) bool {
 	switch {
 	case !it.Ok():

@@ -1,4 +1,4 @@
-// INCREX: a counter with bounds and an expiry, as limits of rates need it.
+// INCREX: a counter with bounds and a TTL, for rate limiting.
 
 package strs
 
@@ -29,17 +29,17 @@ var (
 	errIncrexApplied error = command.ReplyError("ERR applied increment would overflow")
 )
 
-// increx is what the arguments of INCREX say: it adds an integer, or a fraction if that is there.
+// increx holds the arguments of INCREX. It adds an integer, or a float if one is given.
 type increx struct {
-	by, lower, upper []byte // as given, nil if not
+	by, lower, upper []byte // as given; nil if absent
 	integer          int64
 	fraction         *big.Float
 	low, high        int64 // the bounds of integers
 	least, most      *big.Float
-	saturate         bool // a result out of bounds becomes the bound; without it nothing changes then
+	saturate         bool // clamp a result to the bounds; otherwise an out-of-bounds result changes nothing
 	expiry           expiry
 	persist          bool
-	enx              bool // only a number without an expiry gets one
+	enx              bool // set a TTL only if the key has none
 }
 
 func (x *increx) parse(args [][]byte) error {
@@ -77,7 +77,7 @@ func (x *increx) parse(args [][]byte) error {
 	return s.Err
 }
 
-// bounds reads them as numbers of the increment's kind.
+// bounds parses the bounds as numbers of the increment's type.
 func (x *increx) bounds(s *command.Scanner) {
 	x.low, x.high = math.MinInt64, math.MaxInt64
 	if x.fraction != nil {
@@ -111,7 +111,8 @@ func (x *increx) bounds(s *command.Scanner) {
 	}
 }
 
-// add gives the sum and what was added to reach it. ok is false if the bounds forbid any change; the sum is the old number then.
+// add returns the sum and the effective increment. If the bounds forbid any change, ok is false and the sum is the old
+// number.
 func (x *increx) add(old int64) (sum, added int64, ok bool, err error) {
 	sum = old + x.integer
 	switch over, under := x.integer > 0 && sum < old, x.integer < 0 && sum > old; {
@@ -131,7 +132,7 @@ func (x *increx) add(old int64) (sum, added int64, ok bool, err error) {
 	return sum, added, true, err
 }
 
-// addFraction is add for fractions.
+// addFraction is add for floats.
 func (x *increx) addFraction(old *big.Float) (sum, added *big.Float, ok bool, err error) {
 	sum, finite := command.AddLong(old, x.fraction)
 	switch {
@@ -151,7 +152,8 @@ func (x *increx) addFraction(old *big.Float) (sum, added *big.Float, ok bool, er
 	return sum, added, true, err
 }
 
-// texts are the sum and what was added, as they are stored and answered. They lie in the connection's scratch memory.
+// texts returns the sum and the effective increment as they are stored and replied. They alias the connection's scratch
+// memory.
 func (x *increx) texts(c *command.Context, old []byte) (sum, added []byte, ok bool, err error) {
 	b, n := c.W.Scratch[:0], 0
 	if x.fraction == nil {
@@ -184,7 +186,7 @@ func (x *increx) texts(c *command.Context, old []byte) (sum, added []byte, ok bo
 	return b[:n:n], b[n:], ok, err
 }
 
-// reply answers one of the texts as the number that it is.
+// reply replies with one of the texts as a number of its type.
 func (x *increx) reply(c *command.Context, text []byte) {
 	switch {
 	case x.fraction == nil:
@@ -196,7 +198,8 @@ func (x *increx) reply(c *command.Context, text []byte) {
 	}
 }
 
-// INCREX key [BYINT increment|BYFLOAT increment] [SATURATE] [LBOUND number] [UBOUND number] [EX seconds|PX milliseconds|EXAT time|PXAT time|PERSIST] [ENX]
+// INCREX key [BYINT increment|BYFLOAT increment] [SATURATE] [LBOUND number] [UBOUND number] [EX seconds|PX
+// milliseconds|EXAT time|PXAT time|PERSIST] [ENX]
 func cmdINCREX(c *command.Context) error {
 	var x increx
 	if err := x.parse(c.Args[2:]); err != nil {
