@@ -17,7 +17,11 @@ func File(path, text string, mode os.FileMode) error {
 	if info, err := os.Stat(path); err == nil {
 		mode = info.Mode().Perm()
 	}
-	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*.tmp")
+	prefix := filepath.Base(path)
+	if len(prefix) > 240 { // the suffix takes up to 15 of the 255 bytes of a file name
+		prefix = "replacing"
+	}
+	f, err := os.CreateTemp(filepath.Dir(path), prefix+".*.tmp")
 	if err != nil {
 		return err
 	}

@@ -56,6 +56,16 @@ type directory string
 
 const RecordSuffix = ".json"
 
+// maxFileName is also the API's limit for some IDs. The file of an ID that leaves no room for RecordSuffix has none.
+const maxFileName = 255
+
+func fileName(id string) string {
+	if len(id)+len(RecordSuffix) > maxFileName {
+		return id
+	}
+	return id + RecordSuffix
+}
+
 func (d directory) read() (map[string][]byte, error) {
 	if err := os.MkdirAll(string(d), 0o700); err != nil {
 		return nil, err
@@ -67,7 +77,8 @@ func (d directory) read() (map[string][]byte, error) {
 	all := map[string][]byte{}
 	for _, f := range list {
 		id, is := strings.CutSuffix(f.Name(), RecordSuffix)
-		if !is {
+		// IDs that long have no dot, unlike the names of temporary files.
+		if !is && (fileName(id) != id || strings.Contains(id, ".")) {
 			continue // a temporary file left by a crash
 		}
 		if all[id], err = os.ReadFile(filepath.Join(string(d), f.Name())); err != nil {
@@ -78,7 +89,7 @@ func (d directory) read() (map[string][]byte, error) {
 }
 
 func (d directory) write(id string, text []byte) error {
-	path := filepath.Join(string(d), id+RecordSuffix)
+	path := filepath.Join(string(d), fileName(id))
 	if text != nil {
 		return d.replace(path, string(text))
 	}

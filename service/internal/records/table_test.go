@@ -8,6 +8,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 )
@@ -55,6 +56,30 @@ func TestTable(t *testing.T) {
 	}
 	if _, err := OpenStore(backend, false); err == nil { // a damaged record must not be skipped
 		t.Error("a damaged record was passed over")
+	}
+}
+
+func TestLongIDs(t *testing.T) {
+	backend := FileBackend{Dir: t.TempDir()}
+	v := openStore(t, backend)
+	leftover := filepath.Join(backend.Dir, TableSnapshots, strings.Repeat("b", 235)+".json.1234567890.tmp")
+	if err := os.WriteFile(leftover, []byte("{"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, length := range []int{235, 236, 250, 251, 255} {
+		id := strings.Repeat("a", length)
+		if err := v.Snapshots().Put(id, &Snapshot{Name: id}); err != nil {
+			t.Fatalf("%d characters: %v", length, err)
+		}
+		if rows := openStore(t, backend).Snapshots().Rows; len(rows) != 1 || rows[id] == nil {
+			t.Errorf("%d characters: loaded %v", length, rows)
+		}
+		if err := v.Snapshots().Remove(id); err != nil {
+			t.Fatalf("%d characters: %v", length, err)
+		}
+	}
+	if rows := openStore(t, backend).Snapshots().Rows; len(rows) != 0 {
+		t.Errorf("loaded deleted records: %v", rows)
 	}
 }
 
