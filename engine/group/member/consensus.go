@@ -135,6 +135,12 @@ func (c *consensus) ended(id string) {
 	if o == nil || id == c.m.id || c.m.Leader() != id || !c.votes() {
 		return
 	}
+	// A member that was cut off may learn of the close after the others have elected a leader. This election skips the
+	// pre-vote, and would depose that one.
+	term := c.raft.CurrentTerm()
+	if time.Since(c.raft.LastContact()) >= raftTimeout {
+		return
+	}
 	if _, f := c.m.probe(o); f == unknown {
 		return
 	}
@@ -146,7 +152,7 @@ func (c *consensus) ended(id string) {
 			c.m.rest(electionStagger)
 		}
 	}
-	if c.m.Leader() == id { // no other voter has started an election
+	if c.m.Leader() == id && c.raft.CurrentTerm() == term { // no other voter has started an election
 		c.startElection()
 	}
 }
