@@ -13,8 +13,8 @@ const (
 
 // The buffer for a request of known length. Doubling alone would copy most of a value that arrives in pieces once more.
 const (
-	eagerFactor = 8       // it has up to so many times the bytes received,
-	eagerMax    = 2 << 20 // until it is so long; from there on it doubles
+	eagerFactor = 8       // it gets its final size once that is at most so many times the bytes received,
+	eagerMax    = 2 << 20 // and at most so long; until then it doubles
 	wantSlack   = 1 << 10 // room for the arguments behind a large one
 )
 
@@ -52,7 +52,10 @@ func (c *Conn) inputSize(have int) int {
 	if c.want < have+have/4 { // unknown, or just the next of many arguments
 		return 2 * have
 	}
-	return min(c.want+wantSlack, max(2*have, min(eagerFactor*have, eagerMax)))
+	if c.want <= min(eagerFactor*have, eagerMax) {
+		return c.want + wantSlack
+	}
+	return min(c.want+wantSlack, 2*have)
 }
 
 // room makes c.in ready to be read into and returns the free part. A long buffer goes on in an area, which grows by itself.
