@@ -39,7 +39,7 @@ func TestRedisReplaysRecordedCommands(t *testing.T) {
 	original, _ := startOriginal(t)
 	r, slotted := newRig(t, core.Options{}), clusterRig(t)
 	for name, line := range changes {
-		if !timedFields[name] {
+		if module := strings.Contains(name, "."); !module && !timedFields[name] { // that server has no modules
 			r.replaysAtOriginal(original, line)
 		}
 	}
