@@ -147,7 +147,7 @@ func (c *Conn) introduce(h *Hello) error {
 	if h.Address != "" {
 		sent = append(sent, []string{"REPLCONF", "ip-address", h.Address})
 	}
-	words := []string{"REPLCONF", "capa", "eof", "capa", "psync2", "capa", "rdb12"}
+	words := []string{"REPLCONF", "capa", "eof", "capa", "psync2", "capa", "rdb12", "capa", "module-types"}
 	if h.Restore {
 		words = append(words, "capa", "restore")
 	}

@@ -37,6 +37,16 @@ func moduleTypeOf(id uint64) ModuleType {
 	return ModuleType{moduleName(id), int(id % (1 << moduleVersionBits))}
 }
 
+// ModuleOf returns the type of the module value in a DUMP payload, of which head has at least the first ten bytes. It
+// returns false for other values.
+func ModuleOf(head []byte) (ModuleType, bool) {
+	r := reader{b: head}
+	if Kind(r.byte()) != KindModule2 {
+		return ModuleType{}, false
+	}
+	return moduleTypeOf(r.length()), r.ok()
+}
+
 // Valid reports whether the name and the version fit into a module ID.
 func (m ModuleType) Valid() bool {
 	return len(m.Name) == moduleNameLen && strings.Trim(m.Name, moduleLetters) == "" && m.Version >= 0 && m.Version < 1<<moduleVersionBits

@@ -20,6 +20,7 @@ type Handshake struct {
 	psync2  bool // accepts a replication ID in +CONTINUE
 	timed   bool // supports hash field expiration
 	valkey  bool // supports it in the format of Valkey 9
+	modules bool // has JSON and the probabilistic types built in, unlike earlier releases of cachesrv
 
 	versioned bool // announced a version, as Valkey does since 8.0
 	redis8    bool // announced a capability introduced in Redis 8.0
@@ -53,6 +54,7 @@ func cmdREPLCONF(c Request) error {
 			c.handshake.eofMark = c.handshake.eofMark || command.EqualFold(v, "eof")
 			c.handshake.psync2 = c.handshake.psync2 || command.EqualFold(v, "psync2")
 			c.handshake.timed = c.handshake.timed || command.EqualFold(v, "rdb12")
+			c.handshake.modules = c.handshake.modules || command.EqualFold(v, "module-types")
 			c.handshake.redis8 = c.handshake.redis8 || command.EqualFold(v, "rdb-channel-repl")
 			c.handshake.restore = c.handshake.restore || command.EqualFold(v, "restore")
 		case command.EqualFold(name, "version"): // 9 or later is Valkey, or cachesrv, which also announces rdb12

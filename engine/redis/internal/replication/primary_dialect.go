@@ -1,8 +1,8 @@
 // Replica dialects: the features that other server implementations and versions support.
 //
-// Redis and Valkey replicas skip a command that they do not know and keep acknowledging. All replicas share one stream
-// at the same offsets, so it cannot be rewritten for one of them. Instead the replica is disconnected before it
-// receives the command, and gets a full sync in a format that it can read.
+// Redis, Valkey and earlier releases of cachesrv skip a command that they do not know and keep acknowledging. All
+// replicas share one stream at the same offsets, so it cannot be rewritten for one of them. Instead the replica is
+// disconnected before it receives the command, and gets a full sync in a format that it can read.
 
 package replication
 
@@ -32,7 +32,7 @@ const (
 
 	allFeatures = featureSketches<<1 - 1
 
-	// moduleFeatures depend on a module, which no handshake reveals.
+	// moduleFeatures depend on a module, which the handshake of Redis and Valkey does not reveal.
 	moduleFeatures = featureJSON | featureBloom | featureSketches
 )
 
@@ -54,11 +54,11 @@ func (f features) needs() string {
 	case featureNack:
 		return "Redis 8.8 with repl-rdb-channel on"
 	case featureJSON:
-		return "a JSON module"
+		return "a JSON module or a current cachesrv"
 	case featureBloom:
-		return "a Bloom filter module"
+		return "a Bloom filter module or a current cachesrv"
 	case featureSketches:
-		return "Redis with its bf module"
+		return "Redis with its bf module or a current cachesrv"
 	}
 	return "Valkey 9"
 }
@@ -82,8 +82,10 @@ func (mgr *Manager) dialectOf(w Handshake, loads int) dialect {
 	const redis74 = featurePayload11 | featureFieldExpiry | featurePayload12
 	setting := mgr.settings.Int("rdb-version")
 	switch {
-	case w.timed: // cachesrv
+	case w.timed && w.modules: // cachesrv
 		return dialect{features: allFeatures}
+	case w.timed: // an earlier release
+		return dialect{features: allFeatures &^ moduleFeatures}
 	case w.valkey:
 		return dialect{features: featurePayload11 | featureFieldExpiry | featureHashEx | featureValkey9, version: rdb.Valkey}
 	case w.versioned: // Valkey 8
@@ -170,6 +172,7 @@ func (l *ReplicaLink) understands(piece []byte) bool {
 	if l.filter == nil {
 		return true
 	}
+	l.filter.allowed |= features(l.sentModules.Load()) // without them it fails to load, and never reads the stream
 	missing := l.filter.scan(piece)
 	if missing == 0 {
 		return true
@@ -177,7 +180,7 @@ func (l *ReplicaLink) understands(piece []byte) bool {
 	if l.mode.Swap(modeIdle) == modeIdle {
 		return false
 	}
-	note := peerNote{cut: true, loads: l.note.loads, modules: l.note.modules | missing&moduleFeatures}
+	note := peerNote{cut: true, loads: l.note.loads, modules: l.provenModules()}
 	switch {
 	case l.Handshake.redis8 && missing == featureProducers:
 		note.loads = producersVersion
@@ -189,6 +192,15 @@ func (l *ReplicaLink) understands(piece []byte) bool {
 	l.mgr.log.Warn("Disconnecting a replica that may not understand a write. It needs a full sync", "replica", l.name(), "reason", why)
 	l.conn.Kill(why)
 	return false
+}
+
+// provenModules returns the modules whose values the replica has loaded. A full sync without such values proves nothing,
+// for example if the key that caused it is gone by then.
+func (l *ReplicaLink) provenModules() features {
+	if l.ackCount.Load() == 0 {
+		return l.note.modules
+	}
+	return l.note.modules | features(l.sentModules.Load())
 }
 
 func (d dialect) format() snapshot.Format {

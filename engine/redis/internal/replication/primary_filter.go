@@ -23,8 +23,9 @@ type streamFilter struct {
 	index  int   // of the current word in its command
 
 	name, word shortWord
-	options    bool // the word may be an option of XADD or XTRIM
-	operand    bool // it is the value of one
+	head       shortWord // the start of a RESTORE payload, whose end is in word
+	options    bool      // the word may be an option of XADD or XTRIM
+	operand    bool      // it is the value of one
 }
 
 // shortWord is the start of a word, in upper case unless it is binary.
@@ -48,8 +49,12 @@ func (s *streamFilter) scan(b []byte) features {
 			continue
 		}
 		n := min(s.left, int64(len(b)))
-		if body := min(n, s.left-2); s.skip < body {
+		body := min(n, s.left-2)
+		if s.skip < body {
 			s.word.n += copy(s.word.bytes[s.word.n:], b[s.skip:body])
+		}
+		if body > 0 && s.inPayload() {
+			s.head.n += copy(s.head.bytes[s.head.n:], b[:body])
 		}
 		s.skip, s.left, b = max(s.skip-n, 0), s.left-n, b[n:]
 		if s.left == 0 {
@@ -72,7 +77,7 @@ func (s *streamFilter) header(c byte) {
 	case c == '\n' && s.mark == '$':
 		s.mark, s.left, s.skip, s.word.n = 0, s.number+2, 0, 0
 		if s.inPayload() {
-			s.skip = max(s.number-rdb.FootBytes, 0)
+			s.skip, s.head.n = max(s.number-rdb.FootBytes, 0), 0
 		}
 	}
 }
@@ -87,6 +92,9 @@ func (s *streamFilter) needed() features {
 	if s.inPayload() {
 		if len(word) < rdb.FootBytes {
 			return 0
+		}
+		if module, ok := rdb.ModuleOf(s.head.text()); ok && moduleFeature(module.Name)&^s.allowed != 0 {
+			return moduleFeature(module.Name)
 		}
 		return payloadFeature(int(binary.LittleEndian.Uint16(word)))
 	}
@@ -148,6 +156,19 @@ func CommandFeature(name []byte) features {
 	case "BF":
 		return featureBloom
 	case "CF", "CMS", "TOPK", "TDIGEST":
+		return featureSketches
+	}
+	return 0
+}
+
+// moduleFeature returns the feature that a value of a module type requires.
+func moduleFeature(name string) features {
+	switch name {
+	case "ReJSON-RL":
+		return featureJSON
+	case "MBbloom--", "bloomfltr":
+		return featureBloom
+	case "MBbloomCF", "CMSk-TYPE", "TopK-TYPE", "TDIS-TYPE":
 		return featureSketches
 	}
 	return 0

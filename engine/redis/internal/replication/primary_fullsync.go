@@ -11,6 +11,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine"
@@ -282,7 +283,13 @@ func (p *syncPass) send() error {
 func (p *syncPass) write(to io.Writer) error {
 	mgr := p.r.mgr
 	if !p.form.filtered {
-		return mgr.snapshots.Write(context.Background(), to, snapshot.Options{Format: p.form.dialect.format()}, p.begin)
+		var modules atomic.Uint32
+		saw := func(module string) { modules.Or(uint32(moduleFeature(module))) }
+		err := mgr.snapshots.Write(context.Background(), to, snapshot.Options{Format: p.form.dialect.format(), SawModule: saw}, p.begin)
+		for _, l := range p.to {
+			l.sentModules.Store(modules.Load())
+		}
+		return err
 	}
 	mgr.Replica.Step.Lock()
 	tx := mgr.store.NewTx()

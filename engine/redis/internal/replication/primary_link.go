@@ -29,6 +29,8 @@ type ReplicaLink struct {
 	dialect dialect
 	filter  *streamFilter // nil if the replica supports everything; guarded by use
 
+	sentModules atomic.Uint32 // the features of the module values in its full sync
+
 	Phase       atomic.Int32
 	mode        atomic.Int32
 	posted      atomic.Bool  // pump is scheduled
@@ -246,8 +248,8 @@ func (l *ReplicaLink) end() *changelog.Reader {
 // replica has found the EOF mark.
 func (l *ReplicaLink) acknowledged(written, synced uint64) {
 	l.Acked.Store(int64(l.mgr.clock()))
-	if l.ackCount.Add(1) == 1 && (l.note.loads > 0 || l.note.modules != 0) && !l.conn.Killed() && l.Phase.Load() >= phaseLoading {
-		l.mgr.Primary.peers.set(l.name(), peerNote{loads: l.note.loads, modules: l.note.modules}) // it has loaded them
+	if l.ackCount.Add(1) == 1 && (l.note.loads > 0 || l.provenModules() != 0) && !l.conn.Killed() && l.Phase.Load() >= phaseLoading {
+		l.mgr.Primary.peers.set(l.name(), peerNote{loads: l.note.loads, modules: l.provenModules()}) // it has loaded them
 	}
 	reader := l.Reader.Load()
 	if reader == nil {

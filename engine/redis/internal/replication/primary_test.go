@@ -14,6 +14,14 @@ import (
 
 func TestStreamFilterFindsWhatAReplicaLacks(t *testing.T) {
 	payload := func(kind rdb.Kind) string { return string(rdb.Payload(kind, []byte(strings.Repeat("$*\r\n", 20)))) }
+	module := func(name string) string {
+		var w rdb.Writer
+		w.BeginModule(rdb.ModuleType{Name: name, Version: 3})
+		w.ModuleText([]byte("some value"))
+		w.EndModule()
+		w.Foot()
+		return string(w.Out)
+	}
 	before := request("SET", "XNACK", "*1\r\n$5\r\nXNACK\r\n") + "\n" + request("PING")
 	for _, c := range []struct {
 		words []string
@@ -32,6 +40,9 @@ func TestStreamFilterFindsWhatAReplicaLacks(t *testing.T) {
 		{[]string{"TDIGEST.CDF", "k", "0"}, featureSketches},
 		{[]string{"XNACK", "k", "g", "FAIL", "IDS", "1", "1-1"}, featureNack},
 		{[]string{"RESTORE", "k", "0", payload(rdb.KindHash), "REPLACE"}, 0},
+		{[]string{"RESTORE", "k", "0", module("ReJSON-RL")}, featureJSON},
+		{[]string{"RESTORE", "k", "0", module("bloomfltr"), "REPLACE"}, featureBloom},
+		{[]string{"RESTORE-ASKING", "k", "0", module("TDIS-TYPE")}, featureSketches},
 		{[]string{"RESTORE", "k", "0", payload(rdb.KindHashTTL)}, featurePayload12},
 		{[]string{"restore-asking", "k", "0", payload(rdb.KindHashValkey)}, featureValkey9},
 		{[]string{"RESTORE", "k", "0", payload(rdb.KindStream4)}, featureProducers},

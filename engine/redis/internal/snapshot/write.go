@@ -23,6 +23,9 @@ type Options struct {
 	AOFBase bool   // it is the first file of an append-only log
 	Format  Format // of the replica that it is for
 	origin  Origin
+
+	// SawModule, if set, is called for each key of a module type, with the type's first name. Calls may be concurrent.
+	SawModule func(name string)
 }
 
 // snapshotWriter is the sink of one snapshot. Its writer is used by one goroutine at a time: by begin while the store is held, by item under the
@@ -231,6 +234,11 @@ func (s *snapshotWriter) write(w *recordWriter, db int, it core.Item) error {
 		return io.ErrClosedPipe // the spool knows better
 	}
 	s.mgr.Stats.Walked.Add(1)
+	if s.aux.SawModule != nil {
+		if names := s.mgr.table.Types.Of(it.Type()).Modules; len(names) > 0 {
+			s.aux.SawModule(names[0])
+		}
+	}
 	// This may run in a client's command. If a panic only closed that connection, the snapshot would succeed without the key.
 	return engine.Catch("snapshot", s.mgr.log, func() error { return w.record(db, it) })
 }
