@@ -88,19 +88,20 @@ func compareFrames(t *testing.T, ours, theirs *harness.Server, batches [][]binFr
 	}
 }
 
+// The new key is as long as a key and a value of fill together: a smaller item may fit into what that leaves.
 func TestFullMemcached(t *testing.T) {
 	ours, theirs := fullPair(t)
 	compareAnswers(t, ours, theirs, []string{
 		"incr f000010 1\r\n", "incr f000010 1 noreply\r\nget f000010\r\n", "incr f000011 0\r\n", "decr f000011 1\r\n", "touch f000012 100\r\n", "touch f000012 0 noreply\r\n",
-		"add new 0 0 1\r\nx\r\n", "add new 0 0 1 noreply\r\nx\r\n", "append f000013 0 0 1\r\nx\r\nget f000013\r\n", "prepend f000013 0 0 1 noreply\r\nx\r\nget f000013\r\n",
-		"cas new 0 0 1 5\r\nx\r\n", "replace f000013 0 0 1\r\nx\r\nget f000013\r\n",
-		"mg new N0 v k\r\nmn\r\n", "mg new N0 v q\r\nmn\r\n", "mg f000014 N0 v\r\n", "ma new N0\r\n", "ma new N0 q k O1\r\nmn\r\n", "ma f000010\r\n", "ma f000010 q k D100\r\nmn\r\n",
-		"md f000015 I\r\nmg f000015 s\r\n", "ms new 1 ME\r\nx\r\n", "ms new 1 q k O1\r\nx\r\nmn\r\n",
+		"add newcomer 0 0 1\r\nx\r\n", "add newcomer 0 0 1 noreply\r\nx\r\n", "append f000013 0 0 1\r\nx\r\nget f000013\r\n", "prepend f000013 0 0 1 noreply\r\nx\r\nget f000013\r\n",
+		"cas newcomer 0 0 1 5\r\nx\r\n", "replace f000013 0 0 1\r\nx\r\nget f000013\r\n",
+		"mg newcomer N0 v k\r\nmn\r\n", "mg newcomer N0 v q\r\nmn\r\n", "mg f000014 N0 v\r\n", "ma newcomer N0\r\n", "ma newcomer N0 q k O1\r\nmn\r\n", "ma f000010\r\n", "ma f000010 q k D100\r\nmn\r\n",
+		"md f000015 I\r\nmg f000015 s\r\n", "ms newcomer 1 ME\r\nx\r\n", "ms newcomer 1 q k O1\r\nx\r\nmn\r\n",
 	})
 	count := func(expiry uint32) string { return be64(1) + be64(5) + be32(expiry) }
 	compareFrames(t, ours, theirs, [][]binFrame{
-		{{opcode: 0x05, key: "f000020", ext: count(0)}}, {{opcode: 0x15, key: "f000020", ext: count(0)}}, {{opcode: 0x05, key: "new", ext: count(0)}},
-		{{opcode: 0x15, key: "new", ext: count(0)}}, {{opcode: 0x06, key: "new", ext: count(0)}}, {{opcode: 0x05, key: "new", ext: count(0xffffffff)}},
+		{{opcode: 0x05, key: "f000020", ext: count(0)}}, {{opcode: 0x15, key: "f000020", ext: count(0)}}, {{opcode: 0x05, key: "newcomer", ext: count(0)}},
+		{{opcode: 0x15, key: "newcomer", ext: count(0)}}, {{opcode: 0x06, key: "newcomer", ext: count(0)}}, {{opcode: 0x05, key: "newcomer", ext: count(0xffffffff)}},
 	})
 	// A set that is refused takes the old item with it: there is room for the next one then.
 	refill := func(letter string) {
