@@ -89,7 +89,10 @@ func TestInfoFields(t *testing.T) {
 	}
 	seen := map[string]bool{}
 	for line := range strings.SplitSeq(info, "\r\n") {
-		name, _, ok := strings.Cut(line, ":")
+		name, value, ok := strings.Cut(line, ":")
+		if name == "module" { // one line for each, as in Redis
+			name, _, _ = strings.Cut(value, ",")
+		}
 		if ok && seen[name] {
 			t.Errorf("%s twice", name)
 		}
