@@ -103,6 +103,7 @@ func (r *rig) serveLoopback() string {
 
 func TestObserversOnAReplica(t *testing.T) {
 	primary, replica := newRig(t), newRig(t)
+	primary.w.Serial = 64 // per-worker state must not be shared with the threads of the server below
 	s, c, rnd := replica.attachShadow(), primary.client(), rand.New(rand.NewPCG(2, 30))
 	replica.client().send("set stale 0 0 1\r\nx\r\n")
 	c.send("set first 0 0 1\r\nx\r\nset second 0 0 1\r\nx\r\n")
