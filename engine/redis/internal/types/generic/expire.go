@@ -90,7 +90,9 @@ func expire(c *command.Context, seconds, absolute bool) error {
 		c.Flag(false)
 		return nil
 	}
-	c.ExpireAt(at)
+	if err := c.ExpireAt(at); err != nil {
+		return err
+	}
 	c.Flag(true)
 	return nil
 }
