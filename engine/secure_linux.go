@@ -146,7 +146,7 @@ func (t *thread) unseal(l *loop, c *Conn, room []byte) (n int, more bool, err er
 		}
 		opened, err := s.Open(room[n:], t.records[:k])
 		if n += opened; n > 0 && err != nil {
-			return n, true, nil // the session reports it again
+			return n, true, nil //nolint:nilerr // the session reports it again
 		}
 		if k < len(t.records) || s.Holds() || opened == 0 || len(room) <= readBuffer || n == len(room) { // else a large request goes on
 			return n, k == len(t.records) || k == 0 || c.eof || s.Holds(), err

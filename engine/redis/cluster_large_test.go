@@ -17,7 +17,7 @@ import (
 // large builds, through log entries, a cluster of shards with two replicas each and one node of each shard per zone.
 // Slots are in contiguous ranges, or scattered as after years of migrations.
 func large(b *testing.B, shards int, scattered bool) member.Agreement {
-	var a member.Agreement = clusternode.Agreement{&cluster.State{}}
+	var a member.Agreement = clusternode.Agreement{State: &cluster.State{}}
 	step := func(c *cluster.Change) {
 		next, err := a.Change(entry(b, c))
 		if err != nil {

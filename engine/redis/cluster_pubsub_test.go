@@ -18,7 +18,7 @@ func TestShardChannelsDuringJoin(t *testing.T) {
 	n.ID = "node"
 	c := dial(t, r.listen())
 	c.expect("*3\r\n$10\r\nssubscribe\r\n$1\r\na\r\n:1\r\n", "ssubscribe", "a")
-	others := clusternode.Agreement{&cluster.State{Version: 1}}
+	others := clusternode.Agreement{State: &cluster.State{Version: 1}}
 	n.JoinRequested = true
 	n.ApplyState(others)
 	n.Routes.Store(own)

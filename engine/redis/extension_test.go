@@ -179,7 +179,7 @@ func jarType() *command.Type {
 
 func rackType() *command.Type {
 	read := func(f *rdb.Reader) []byte {
-		if f.RawLength() != 1 || f.RawLength()|f.RawLength()|f.RawLength() != 0 {
+		if [4]uint64{f.RawLength(), f.RawLength(), f.RawLength(), f.RawLength()} != [4]uint64{1} {
 			f.Fail("not one string at index 0")
 		}
 		return f.RawBytes()

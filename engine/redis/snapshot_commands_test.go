@@ -97,7 +97,7 @@ func TestCommandsThatCannotBeWritten(t *testing.T) {
 	}
 	r.commands() // the next one is none the worse
 	r.e.Close()
-	if err := r.e.snapshots.WriteCommands(context.Background(), &bytes.Buffer{}, nil); err != errClosing {
+	if err := r.e.snapshots.WriteCommands(context.Background(), &bytes.Buffer{}, nil); !errors.Is(err, errClosing) {
 		t.Errorf("after the end: %v", err)
 	}
 }

@@ -223,7 +223,7 @@ func TestASnapshotThatCannotBeWritten(t *testing.T) {
 	}
 	r.snapshot() // the next one is none the worse
 	r.e.Close()
-	if err := r.e.snapshots.Write(context.Background(), io.Discard, snapshot.Options{}, nil); err != errClosing {
+	if err := r.e.snapshots.Write(context.Background(), io.Discard, snapshot.Options{}, nil); !errors.Is(err, errClosing) {
 		t.Errorf("after the end: %v", err)
 	}
 }

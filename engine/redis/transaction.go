@@ -59,7 +59,7 @@ func (c *client) queue(cmd *command.Row) error {
 		t.chunk = append(t.chunk, a...)
 		t.Words = append(t.Words, t.chunk[at:len(t.chunk):len(t.chunk)])
 	}
-	t.Requests = append(t.Requests, command.Queued{cmd, len(c.Args)})
+	t.Requests = append(t.Requests, command.Queued{Cmd: cmd, Words: len(c.Args)})
 	t.hold(c, len(c.Args)*wordBytes+queuedBytes)
 	if needsWholeStore(cmd, c.Args) || len(t.Requests) > manyRequests && !c.e.cluster.On { // a slot migration needs the keys
 		t.roams = true

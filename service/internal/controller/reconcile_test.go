@@ -230,8 +230,8 @@ func TestCommitErrorsBackOff(t *testing.T) {
 		}
 		first.Kill()
 		w.awaitHealthy("failover", 2)
-		for i, ms := range []time.Duration{10, 20, 40, 80, 160, 320, 640, 1000, 1000} {
-			if gap := attempts[i+1].Sub(attempts[i]); gap != ms*time.Millisecond {
+		for i, ms := range []int{10, 20, 40, 80, 160, 320, 640, 1000, 1000} {
+			if gap := attempts[i+1].Sub(attempts[i]); gap != time.Duration(ms)*time.Millisecond {
 				t.Errorf("retry %d came after %s, want %d ms", i+1, gap, ms)
 			}
 		}

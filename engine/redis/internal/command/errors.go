@@ -4,6 +4,7 @@ package command
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -69,14 +70,14 @@ func ErrArity(cmd *Row) error {
 
 // StoreError gives the reply for an error of the store.
 func StoreError(err error) error {
-	switch err {
-	case nil:
+	switch {
+	case err == nil:
 		return nil
-	case core.ErrFull:
+	case errors.Is(err, core.ErrFull):
 		return ErrOOM
-	case core.ErrTooLarge:
+	case errors.Is(err, core.ErrTooLarge):
 		return ErrTooLong
-	case core.ErrNoMemory:
+	case errors.Is(err, core.ErrNoMemory):
 		return ErrNoMemory
 	}
 	return Errorf("ERR %v", err)

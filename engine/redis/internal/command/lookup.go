@@ -3,6 +3,7 @@
 package command
 
 import (
+	"errors"
 	"strconv"
 
 	"github.com/cachesrv/cachesrv/core"
@@ -38,7 +39,7 @@ func (s *Server) OneDatabase() bool { return s.Store.Slotted() && s.Store.Databa
 func (c *Context) DbIndex(b []byte, bad error) (int, error) {
 	n, ok := resp.ParseInt(b)
 	if !ok || n != int64(int32(n)) {
-		if ok && bad == ErrNotInt {
+		if ok && errors.Is(bad, ErrNotInt) {
 			return 0, errRange
 		}
 		return 0, bad

@@ -2,7 +2,10 @@
 
 package command
 
-import "testing"
+import (
+	"errors"
+	"testing"
+)
 
 func TestScanner(t *testing.T) {
 	words := func(list ...string) (out [][]byte) {
@@ -23,7 +26,7 @@ func TestScanner(t *testing.T) {
 	}
 	s.Integer([]byte("x"), ErrNotInt)
 	s.Fail(ErrSyntax)
-	if s.Err != ErrNotInt || s.More() || s.Word("count") {
+	if !errors.Is(s.Err, ErrNotInt) || s.More() || s.Word("count") {
 		t.Errorf("the first error latches: %v", s.Err)
 	}
 }

@@ -97,11 +97,11 @@ func (t *Table) place(cmd *Row) {
 func (t *Table) Rename(name, called string) error {
 	cmd := t.Find([]byte(name))
 	if cmd == nil {
-		return errors.New("No such command in rename-command")
+		return errors.New("No such command in rename-command") //nolint:staticcheck // redis-server's message
 	}
 	called = strings.ToLower(called)
 	if called != "" && t.Find([]byte(called)) != nil {
-		return errors.New("Target command name already exists")
+		return errors.New("Target command name already exists") //nolint:staticcheck // redis-server's message
 	}
 	cmd.Called = called
 	clear(t.slots)

@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/hex"
+	"errors"
 	"io"
 	"time"
 
@@ -59,7 +60,7 @@ func (mgr *Manager) AwaitSending(job persistence.Job, conn *engine.Conn, keepali
 		err := mgr.data.Await(ctx, job)
 		cancel()
 		switch {
-		case err == nil || err == engine.ErrStopped:
+		case err == nil || errors.Is(err, engine.ErrStopped):
 			return err
 		case !conn.Push([]byte("\n")):
 			return engine.ErrGone

@@ -103,7 +103,7 @@ func (l *Loader) read() error {
 			return engine.ErrStopped
 		}
 		c, err := l.File.Next()
-		if err == io.EOF {
+		if err == io.EOF { //nolint:errorlint // only the bare value is the regular end
 			return nil
 		}
 		if err != nil {

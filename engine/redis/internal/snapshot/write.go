@@ -86,7 +86,8 @@ func (mgr *Manager) Write(ctx context.Context, w io.Writer, aux Options, began f
 
 // run writes it but for its checksum.
 func (s *snapshotWriter) run(ctx context.Context, w io.Writer, began func()) (err error) {
-	mgr, ok := s.mgr, false
+	var ok bool
+	mgr := s.mgr
 	s.ctx, s.stop = context.WithCancel(ctx)
 	defer s.stop()
 	limit := cgroup.Processors(os.DirFS("/"))

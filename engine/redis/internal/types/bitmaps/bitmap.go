@@ -172,7 +172,7 @@ func cmdBITCOUNT(c *command.Context) error {
 		return err
 	}
 	var n int64
-	if it.Ok() && !(r.start < 0 && r.end < 0 && r.start > r.end) { // which of the two is before the start does not matter then
+	if it.Ok() && (r.start >= 0 || r.end >= 0 || r.start <= r.end) { // which of the two is before the start does not matter then
 		v := it.Value()
 		if first, last, ok := r.within(int64(len(v))); ok {
 			n = bitmap.Count(v, first, last)

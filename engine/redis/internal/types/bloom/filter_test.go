@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"encoding/hex"
 	"errors"
+	"slices"
 	"strconv"
 	"testing"
 
@@ -118,7 +119,7 @@ func loadArgument(f filter) []byte {
 		copy(head[21:], f.seed())
 		sketch.PutU64(tail, 0, s.items)
 		sketch.PutU64(tail, 8, s.capacity)
-		b = append(append(append(b, head...), l.bitmap()...), tail...)
+		b = slices.Concat(b, head, l.bitmap(), tail)
 	}
 	return b
 }

@@ -96,7 +96,7 @@ func moveElem(c *command.Context, fromLeft, toLeft bool) error {
 		if !toLeft {
 			last = dst.Len() - 1
 		}
-		dst.Delete(last, 1)
+		_ = dst.Delete(last, 1) // the first error is the one to report
 		return command.StoreError(err)
 	}
 	c.Changed(1)

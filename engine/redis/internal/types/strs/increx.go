@@ -155,7 +155,8 @@ func (x *increx) addFraction(old *big.Float) (sum, added *big.Float, ok bool, er
 // texts returns the sum and the effective increment as they are stored and replied. They alias the connection's scratch
 // memory.
 func (x *increx) texts(c *command.Context, old []byte) (sum, added []byte, ok bool, err error) {
-	b, n := c.W.Scratch[:0], 0
+	var n int
+	b := c.W.Scratch[:0]
 	if x.fraction == nil {
 		was, is := resp.ParseInt(old)
 		if !is {

@@ -3,6 +3,8 @@
 package zsets
 
 import (
+	"errors"
+
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
@@ -147,7 +149,7 @@ func zincr(c *command.Context, z *value.SortedSet, how value.Change, by float64,
 	score, outcome, err := z.Put(member, by, how)
 	z.Finish()
 	switch {
-	case err == value.ErrNaN:
+	case errors.Is(err, value.ErrNaN):
 		return errScoreNaN
 	case err != nil:
 		return command.StoreError(err)
