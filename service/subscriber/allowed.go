@@ -36,7 +36,7 @@ type relay struct {
 //	ops@example.com smtp://relay.example.com:25 cachesrv@example.com
 //
 // The first allows an address and all below it. The second allows to send mail to one address by a relay, from another
-// address. Without the file nobody is allowed.
+// address. Without the file no address is allowed.
 func Read(file string) (*Allowed, error) {
 	all := &Allowed{mail: map[string]relay{}}
 	lines, err := bom.ReadLines(file)

@@ -92,7 +92,7 @@ func (ctl *controller) reboot(c *records.Cache, sh *records.Shard) bool {
 }
 
 // promote makes a candidate the primary. The former primary has exited, is a replica, or has lost its lease. The
-// decision is committed before the server is told, so that no other node is promoted after a crash in between.
+// decision is committed before the server is notified, so that no other node is promoted after a crash in between.
 func (ctl *controller) promote(c *records.Cache, sh *records.Shard, candidate *member) {
 	former := sh.Primary
 	primary := ctl.members[former]
