@@ -75,26 +75,32 @@ func TestMembersWithCertificates(t *testing.T) {
 func TestCertificatesAreReloaded(t *testing.T) {
 	ca := testca.New(t, "own")
 	keys, files := signed(t, ca, ca, testca.Leaf{Name: "old", Expired: true})
-	name := func() string {
+	// The files may be reloaded between any two calls, so the two sides are compared only before and after the renewal.
+	accepting := func() string {
 		config, err := keys.Accept.GetConfigForClient(nil)
 		if err != nil {
 			t.Fatal(err)
 		}
+		return config.Certificates[0].Leaf.Subject.CommonName
+	}
+	wantBoth := func(want string) {
+		t.Helper()
 		cert, err := keys.Dial.GetClientCertificate(nil)
-		if err != nil || cert.Leaf != config.Certificates[0].Leaf {
-			t.Fatalf("%v, two certificates are in use", err)
+		if err != nil {
+			t.Fatal(err)
 		}
-		return cert.Leaf.Subject.CommonName
+		if dials, accepts := cert.Leaf.Subject.CommonName, accepting(); dials != want || accepts != want {
+			t.Fatalf("dials with %q and accepts with %q, want %q", dials, accepts, want)
+		}
 	}
-	if got := name(); got != "old" {
-		t.Fatal(got)
-	}
+	wantBoth("old")
 	testca.Files(t, filepath.Dir(files.Cert), "member", ca.Issue(testca.Leaf{Name: "new"}))
-	for end := time.Now().Add(time.Minute); name() != "new"; time.Sleep(10 * time.Millisecond) {
+	for end := time.Now().Add(time.Minute); accepting() != "new"; time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatal("the old certificate stays")
 		}
 	}
+	wantBoth("new")
 }
 
 // A node that derives the seed, as earlier releases do, accepts one that uses the precomputed seed.
