@@ -43,3 +43,22 @@ func TestOperatorFilesAsEditorsSaveThem(t *testing.T) {
 		t.Errorf("access keys in UTF-16: %v", err)
 	}
 }
+
+func TestReadOnlyKeys(t *testing.T) {
+	for content, valid := range map[string]bool{
+		"A one\nB two read-only": true, "B two readonly": false, "B read-only": false, "B": false, "B two\nB two read-only": false,
+	} {
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, accessFile), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		full, err := Keys(dir)
+		readOnly, other := ReadOnlyKeys(dir)
+		if (err == nil) != valid || (other == nil) != valid {
+			t.Errorf("%q: %v, %v", content, err, other)
+		}
+		if valid && (!maps.Equal(full, map[string]string{"A": "one"}) || !maps.Equal(readOnly, map[string]string{"B": "two"})) {
+			t.Errorf("%q: %q and %q", content, full, readOnly)
+		}
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -15,6 +16,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/backup"
 	"github.com/cachesrv/cachesrv/service/api"
 	"github.com/cachesrv/cachesrv/service/internal/actions"
+	"github.com/cachesrv/cachesrv/service/internal/audit"
 	"github.com/cachesrv/cachesrv/service/internal/backups"
 	"github.com/cachesrv/cachesrv/service/internal/controller"
 	"github.com/cachesrv/cachesrv/service/internal/datadir"
@@ -46,6 +48,7 @@ type Service struct {
 	state   *state.State
 	manager *controller.Manager
 	lock    io.Closer // of the directory; nil if Hosts holds it
+	audit   *audit.Log
 }
 
 // Open loads the records and adopts the running nodes. Only one service may use a directory.
@@ -79,7 +82,7 @@ func start(o Options, local *machine.Local, fleet state.Fleet) (*Service, error)
 	s.Start("log delivery", func() { monitor.DeliverLogs(s) })
 	s.Start("certificate authority", s.WatchAuthority)
 	s.Start("notifications", s.PublishNotifications)
-	return &Service{state: s, manager: manager}, nil
+	return &Service{state: s, manager: manager, audit: &audit.Log{Dir: filepath.Join(o.Dir, datadir.AuditDir, s.HostID()), Fallback: o.Log}}, nil
 }
 
 // Close stops the service and waits for its goroutines. The nodes keep running.
@@ -104,6 +107,9 @@ func (s *Service) ScalingActions() api.Table { return actions.AutoScaling(s.stat
 
 // TopicActions returns the supported actions of SNS.
 func (s *Service) TopicActions() api.Table { return actions.SNS(s.state) }
+
+// Audit appends an entry to the audit log.
+func (s *Service) Audit(e api.AuditEntry) { s.audit.Append(e) }
 
 // Latest returns the most recent key metrics of each cache.
 func (s *Service) Latest() map[string]metrics.Glance { return s.state.Metrics.Latest(time.Now()) }

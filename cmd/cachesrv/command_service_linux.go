@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"os"
@@ -106,13 +107,8 @@ func runService(o service.Options, at service.HostOptions, listen string) error 
 	if err != nil {
 		return fmt.Errorf("cannot serve the API: %w", err)
 	}
-	keys, err := service.Keys(o.Dir)
-	if err != nil {
-		l.Close()
-		return err
-	}
 	o.URL = "http://" + l.Addr().String()
-	routes, end, err := openService(o, at, keys)
+	routes, end, err := openService(o, at)
 	if err != nil {
 		l.Close()
 		return err
@@ -153,9 +149,21 @@ func awaitEnd(end func(), most time.Duration, log hclog.Logger) {
 }
 
 // openService opens a service on this host alone, or this host's part in one that has several. end closes it.
-func openService(o service.Options, at service.HostOptions, keys map[string]string) (routes http.Handler, end func(), err error) {
+func openService(o service.Options, at service.HostOptions) (routes http.Handler, end func(), err error) {
+	full, err := service.Keys(o.Dir)
+	if err != nil {
+		return nil, nil, err
+	}
+	readOnly, err := service.ReadOnlyKeys(o.Dir)
+	if err != nil {
+		return nil, nil, err
+	}
+	keys := map[string]string{} // all that can log in
+	maps.Copy(keys, full)
+	maps.Copy(keys, readOnly)
 	serve := func(s *service.Service) http.Handler {
-		routes, answers := http.NewServeMux(), api.NewServer(s.Actions(), api.Options{Keys: keys, Log: o.Log}).
+		access := api.Options{Keys: full, ReadOnlyKeys: readOnly, Audit: s.Audit, Log: o.Log}
+		routes, answers := http.NewServeMux(), api.NewServer(s.Actions(), access).
 			Add(cloudwatch.Model, s.MetricActions()).Add(autoscaling.Model, s.ScalingActions()).Add(sns.Model, s.TopicActions()).Add(logs.Model, s.LogActions())
 		routes.HandleFunc("GET "+service.SigningPath, s.ServeSigning)
 		routes.Handle("/", answers)

@@ -23,10 +23,10 @@ import (
 // clockSkew is the tolerated clock skew, and the window in which a captured request can be replayed.
 const clockSkew = 15 * time.Minute
 
-// admit authenticates a request.
-func (s *Server) admit(r *http.Request, body []byte) error {
-	if len(s.options.Keys) == 0 {
-		return checkLocal(r)
+// admit authenticates a request, and returns its access key if the service has any.
+func (s *Server) admit(r *http.Request, body []byte) (key string, _ error) {
+	if len(s.options.Keys)+len(s.options.ReadOnlyKeys) == 0 {
+		return "", checkLocal(r)
 	}
 	err, failure := s.checkSignature(r, body, time.Now()), ""
 	var refusal *Error
@@ -34,9 +34,13 @@ func (s *Server) admit(r *http.Request, body []byte) error {
 		failure = refusal.Code // the message may quote a secret that was sent in place of the key
 	}
 	if !s.throttle.Admit(r, failure) {
-		return throttling.New(page.TooManyLogins)
+		return "", throttling.New(page.TooManyLogins)
 	}
-	return err
+	if err != nil {
+		return "", err
+	}
+	a, _ := parseAuthorization(r.Header.Get("Authorization")) // checkSignature has accepted it
+	return a.key, nil
 }
 
 // checkLocal admits local clients. It rejects cross-site requests from a local browser, and host names that allow DNS
@@ -109,7 +113,10 @@ func (s *Server) checkSignature(r *http.Request, body []byte, now time.Time) err
 	if !ok {
 		return incompleteSignature.New("The Authorization header is not a complete Signature Version 4 header.")
 	}
-	secret, ok := s.options.Keys[a.key]
+	secret, ok := s.options.ReadOnlyKeys[a.key]
+	if !ok {
+		secret, ok = s.options.Keys[a.key]
+	}
 	if !ok {
 		return invalidClientToken.New("Unknown access key %q.", a.key)
 	}

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"reflect"
 	"runtime/debug"
 	"strconv"
 	"time"
@@ -29,6 +30,12 @@ const requestTimeout = 30 * time.Second
 type Options struct {
 	Keys map[string]string // secrets by access key; without any, only local clients are admitted
 	Log  hclog.Logger      // may be nil
+
+	ReadOnlyKeys map[string]string // like Keys, for callers that may change nothing
+	// Audit is called before and after each change, from any goroutine. It may be nil.
+	Audit func(AuditEntry)
+	// Unreachable returns a warning if some of the endpoints for a remote caller work only locally. It may be nil.
+	Unreachable func([]Endpoint) string
 }
 
 // Server serves ElastiCache's API, and the APIs that are added, over HTTP.
@@ -102,9 +109,11 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, form *wire, mode
 		}
 		return nil, malformedQuery.New("The request body is incomplete: %v", err)
 	}
-	if err := s.admit(r, body); err != nil {
+	key, err := s.admit(r, body)
+	if err != nil {
 		return nil, err
 	}
+	ctx := withCaller(r.Context(), r, key, "api")
 	of, name, input, err := form.read(r, body)
 	if err != nil {
 		return nil, err
@@ -122,9 +131,12 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, form *wire, mode
 	if err != nil {
 		return nil, asked.model.translate(err)
 	}
-	out, err := s.call(r.Context(), asked, a, in)
+	out, err := s.call(ctx, asked, a, in)
 	if err != nil {
 		return nil, err
+	}
+	if text := CallerOf(ctx).Warning(); text != "" {
+		w.Header().Set(WarningHeader, text)
 	}
 	if a.paging != nil {
 		if err := a.paging.cut(in, out); err != nil {
@@ -147,8 +159,27 @@ func (s *Server) find(of, action string) (served, error) {
 	return served{}, invalidAction.New("Unknown API %q. This service implements ElastiCache API version %s.", of, ElastiCache.Version)
 }
 
-// call runs the handler. A panic fails only this request.
+// call performs an action. Every request passes here, whether it arrives over HTTP or in process.
 func (s *Server) call(ctx context.Context, of served, a *Action, in any) (out any, err error) {
+	run := func() (err error) {
+		out, err = s.runHandler(ctx, of, a, in)
+		return err
+	}
+	if isChange(a.Name) {
+		parameters := auditParameters{}
+		parameters.add("", Member{}, reflect.ValueOf(in))
+		err = s.change(ctx, a.Name, parameters, run)
+	} else {
+		err = run()
+	}
+	if err == nil {
+		s.checkEndpoints(CallerOf(ctx), out)
+	}
+	return out, err
+}
+
+// runHandler turns a panic into the failure of this request.
+func (s *Server) runHandler(ctx context.Context, of served, a *Action, in any) (out any, err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			s.options.Log.Error("internal error in an API request", "action", a.Name, "panic", r, "stack", string(debug.Stack()))

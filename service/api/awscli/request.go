@@ -36,6 +36,7 @@ type client struct {
 	region   string
 	signing  string  // the service's name in signatures
 	key      api.Key // without an ID requests are not signed
+	warning  string  // the latest one from the service
 }
 
 // newClient takes the endpoint from the option, then from the AWS CLI's environment variables, and defaults to the
@@ -56,14 +57,14 @@ func newClient(cmd *command, getenv func(string) string) (*client, error) {
 		}
 	}
 	secure := &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: cmd.noVerify}
-	if cmd.authority != "" {
-		text, err := bom.ReadFile(cmd.authority)
+	if bundle := cmp.Or(cmd.authority, getenv("AWS_CA_BUNDLE")); bundle != "" && (cmd.authority != "" || at.Scheme == "https") {
+		text, err := bom.ReadFile(bundle)
 		if err != nil {
 			return nil, err
 		}
 		secure.RootCAs = x509.NewCertPool()
 		if !secure.RootCAs.AppendCertsFromPEM(text) {
-			return nil, fmt.Errorf("%s contains no certificate", cmd.authority)
+			return nil, fmt.Errorf("%s contains no certificate", bundle)
 		}
 	}
 	c.http = &http.Client{
@@ -95,6 +96,7 @@ func (c *client) call(ctx context.Context, a *api.Action, form url.Values) (*ans
 		return nil, fmt.Errorf("Could not connect to the endpoint URL: %q: %w", c.endpoint, err) //nolint:staticcheck // as above
 	}
 	defer response.Body.Close()
+	c.warning = cmp.Or(response.Header.Get(api.WarningHeader), c.warning)
 	text, err := io.ReadAll(io.LimitReader(response.Body, maxAnswer))
 	if err != nil {
 		return nil, err

@@ -84,6 +84,11 @@ func run(ctx context.Context, args []string, s Surroundings) error {
 	if err != nil {
 		return err
 	}
+	defer func() {
+		if client.warning != "" {
+			fmt.Fprintln(s.Err, "warning:", client.warning)
+		}
+	}()
 	if c.waiter != nil {
 		return client.await(ctx, c.waiter, form)
 	}

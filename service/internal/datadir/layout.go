@@ -23,6 +23,9 @@ const (
 
 const MetricsDir = "metrics"
 
+// AuditDir holds the audit log. In a multi-host service it has a subdirectory for each host that has been the leader.
+const AuditDir = "audit"
+
 // OutgoingDir holds the files for nodes on other hosts until they are delivered.
 const OutgoingDir = "outgoing"
 

@@ -1,7 +1,7 @@
 //go:build linux
 
-// Mirroring: every host copies the snapshots, events and metrics, which are not in the Raft log but must survive the
-// leader.
+// Mirroring: every host copies the snapshots, events, audit log and metrics, which are not in the Raft log but must
+// survive the leader.
 
 package hosts
 
@@ -46,7 +46,7 @@ func (h *Hosts) mirror() {
 		}
 		if leader := h.member.Leader(); leader != "" && !h.member.Leads() {
 			from := &remoteHost{h: h, ctx: h.ctx, id: leader, lost: h.replaced(leader)}
-			_, err := h.copyJournals(from, journalFiles...)
+			_, err := h.copyJournals(from, append([]string{filepath.Join(datadir.AuditDir, leader)}, journalFiles...)...)
 			if err == nil && time.Since(measured) > metricsPause {
 				var news int
 				if news, err = h.copyJournals(from, datadir.MetricsDir); news > 0 {
