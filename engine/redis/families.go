@@ -11,6 +11,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/introspect"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/migrate"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/arrays"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/bitmaps"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/bloom"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/cms"
@@ -49,6 +50,7 @@ func families() []command.Family {
 		cms.Family(),
 		topk.Family(),
 		tdigest.Family(),
+		arrays.Family(),
 	}
 }
 
