@@ -76,6 +76,27 @@ func TestModuleWritesNeedAFullSyncWithTheirType(t *testing.T) {
 	}
 }
 
+func TestBloomFormatsAreProvenSeparately(t *testing.T) {
+	for format, other := range map[string]string{"redis": "valkey", "valkey": "redis"} {
+		primary := newReplNode(t)
+		primary.c.must("CONFIG", "SET", "bf-format", format)
+		primary.c.must("BF.ADD", "first", "x")
+		w := fullSyncAs(t, primary, "1", "psync2")
+		primary.c.must("BF.ADD", "second", "SEED")
+		primary.c.must("BF.RESERVE", "third", "0.1", "10")
+		primary.c.must("BF.INSERT", "first", "CAPACITY", "5", "ITEMS", "y")
+		primary.c.must("BF.INSERT", "first", "TIGHTENING", "0.5", "ITEMS", "same format")
+		if !receives(t, w, "same format") {
+			t.Errorf("a replica that has loaded a %s filter does not get writes to such filters", format)
+		}
+		primary.c.must("CONFIG", "SET", "bf-format", other)
+		primary.c.must("BF.ADD", "fourth", "other format")
+		if receives(t, w, "other format") {
+			t.Errorf("a %s filter was taken as proof of the %s format", format, other)
+		}
+	}
+}
+
 func TestModuleWritesCostNoFullSyncOfACurrentReplica(t *testing.T) {
 	primary, replica := newReplNode(t), newReplNode(t)
 	replica.follow(primary)

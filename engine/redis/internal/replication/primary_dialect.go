@@ -15,7 +15,7 @@ import (
 )
 
 // features is a set of stream features that Redis 7.0 does not support.
-type features uint16
+type features uint32
 
 const (
 	featurePayload11 features = 1 << iota
@@ -27,13 +27,16 @@ const (
 	featureNack
 	featureValkey9
 	featureJSON
-	featureBloom
+	featureArrays
+	featureBloom // adding to a filter of either format
+	featureRedisBloom
+	featureValkeyBloom
 	featureSketches // Redis has them in the same module as Bloom filters; Valkey has none
 
 	allFeatures = featureSketches<<1 - 1
 
-	// moduleFeatures depend on a module, which the handshake of Redis and Valkey does not reveal.
-	moduleFeatures = featureJSON | featureBloom | featureSketches
+	// moduleFeatures depend on a module or a data type, which the handshake of Redis and Valkey does not reveal.
+	moduleFeatures = featureJSON | featureArrays | featureBloom | featureRedisBloom | featureValkeyBloom | featureSketches
 )
 
 // needs names the oldest servers that have one feature.
@@ -57,7 +60,11 @@ func (f features) needs() string {
 		return "a JSON module or a current cachesrv"
 	case featureBloom:
 		return "a Bloom filter module or a current cachesrv"
-	case featureSketches:
+	case featureArrays:
+		return "Redis 8.8 or a current cachesrv"
+	case featureValkeyBloom:
+		return "Valkey with its bf module or a current cachesrv"
+	case featureRedisBloom, featureSketches:
 		return "Redis with its bf module or a current cachesrv"
 	}
 	return "Valkey 9"

@@ -24,7 +24,7 @@ type streamFilter struct {
 
 	name, word shortWord
 	head       shortWord // the start of a RESTORE payload, whose end is in word
-	options    bool      // the word may be an option of XADD or XTRIM
+	options    bool      // the word may be an option of XADD, XTRIM or BF.INSERT
 	operand    bool      // it is the value of one
 }
 
@@ -96,6 +96,9 @@ func (s *streamFilter) needed() features {
 		if module, ok := rdb.ModuleOf(s.head.text()); ok && moduleFeature(module.Name)&^s.allowed != 0 {
 			return moduleFeature(module.Name)
 		}
+		if rdb.Kind(s.head.bytes[0]) == rdb.KindArray { // its version is that of the array, not a further requirement
+			return featureArrays
+		}
 		return payloadFeature(int(binary.LittleEndian.Uint16(word)))
 	}
 	if s.index > 0 && !s.options {
@@ -108,12 +111,28 @@ func (s *streamFilter) needed() features {
 	}
 	switch s.index {
 	case 0:
-		s.name, s.options, s.operand = s.word, string(word) == "XADD" || string(word) == "XTRIM", false
+		s.name, s.options, s.operand = s.word, string(word) == "XADD" || string(word) == "XTRIM" || string(word) == "BF.INSERT", false
 		return CommandFeature(word)
 	case 1: // the key
 		return 0
 	}
+	if string(s.name.text()) == "BF.INSERT" {
+		return s.bloomOption(word)
+	}
 	return s.option(word)
+}
+
+// bloomOption reads a word of BF.INSERT, which is replicated only if it creates a filter. Its options show the format.
+func (s *streamFilter) bloomOption(word []byte) features {
+	switch string(word) {
+	case "SEED", "TIGHTENING":
+		s.options = false
+		return featureValkeyBloom
+	case "ITEMS":
+		s.options = false
+		return featureRedisBloom
+	}
+	return 0
 }
 
 // option reads a word of XADD or XTRIM that may be an option.
@@ -149,6 +168,12 @@ func CommandFeature(name []byte) features {
 		return featureNack
 	case "DELIFEQ":
 		return featureValkey9
+	case "ARSET", "ARMSET", "ARINSERT", "ARRING", "ARSEEK", "ARDEL", "ARDELRANGE":
+		return featureArrays
+	case "BF.RESERVE", "BF.LOADCHUNK":
+		return featureRedisBloom
+	case "BF.LOAD":
+		return featureValkeyBloom
 	}
 	switch prefix, _, _ := bytes.Cut(name, []byte(".")); string(prefix) {
 	case "JSON":
@@ -166,12 +191,25 @@ func moduleFeature(name string) features {
 	switch name {
 	case "ReJSON-RL":
 		return featureJSON
-	case "MBbloom--", "bloomfltr":
-		return featureBloom
+	case "array":
+		return featureArrays
+	case "MBbloom--":
+		return featureRedisBloom
+	case "bloomfltr":
+		return featureValkeyBloom
 	case "MBbloomCF", "CMSk-TYPE", "TopK-TYPE", "TDIS-TYPE":
 		return featureSketches
 	}
 	return 0
+}
+
+// provenBy returns the features that a replica has if it can load a value of a type.
+func provenBy(name string) features {
+	f := moduleFeature(name)
+	if f&(featureRedisBloom|featureValkeyBloom) != 0 {
+		f |= featureBloom
+	}
+	return f
 }
 
 func payloadFeature(version int) features {

@@ -284,7 +284,7 @@ func (p *syncPass) write(to io.Writer) error {
 	mgr := p.r.mgr
 	if !p.form.filtered {
 		var modules atomic.Uint32
-		saw := func(module string) { modules.Or(uint32(moduleFeature(module))) }
+		saw := func(module string) { modules.Or(uint32(provenBy(module))) }
 		err := mgr.snapshots.Write(context.Background(), to, snapshot.Options{Format: p.form.dialect.format(), SawModule: saw}, p.begin)
 		for _, l := range p.to {
 			l.sentModules.Store(modules.Load())

@@ -24,7 +24,8 @@ type Options struct {
 	Format  Format // of the replica that it is for
 	origin  Origin
 
-	// SawModule, if set, is called for each key of a module type, with the type's first name. Calls may be concurrent.
+	// SawModule, if set, is called for each key of a type that is not built in, with the reply of TYPE. Calls may be
+	// concurrent.
 	SawModule func(name string)
 }
 
@@ -235,10 +236,8 @@ func (s *snapshotWriter) write(w *recordWriter, db int, it core.Item) error {
 		return io.ErrClosedPipe // the spool knows better
 	}
 	s.mgr.Stats.Walked.Add(1)
-	if s.aux.SawModule != nil {
-		if names := s.mgr.table.Types.Of(it.Type()).Modules; len(names) > 0 {
-			s.aux.SawModule(names[0])
-		}
+	if s.aux.SawModule != nil && int(it.Type()) >= core.Types {
+		s.aux.SawModule(s.mgr.table.Types.Name(it))
 	}
 	// This may run in a client's command. If a panic only closed that connection, the snapshot would succeed without the key.
 	return engine.Catch("snapshot", s.mgr.log, func() error { return w.record(db, it) })

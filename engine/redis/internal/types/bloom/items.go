@@ -75,8 +75,9 @@ func addAll(c *command.Context, f filter, items [][]byte, created *options) erro
 	// A replica has no memory limit, so it must not get the items that were refused here.
 	if created != nil {
 		created.record(c, items[:done])
-	} else if failure != nil {
-		c.Record(c.Args[:len(c.Args)-len(items)+done]...)
+	} else if c.Tx.Journalling() && (failure != nil || c.Cmd.Name == "bf.insert") {
+		// The options of BF.INSERT have no effect here, but would suggest a format, and may be unknown to a replica.
+		c.Record(append([][]byte{[]byte("BF.MADD"), c.Args[1]}, items[:done]...)...)
 	}
 	return nil
 }
