@@ -252,6 +252,7 @@ func (eventsKind) parse(text string) (string, int64, error) {
 	all := int64(1<<len(eventLetters) - 1)
 	if bits&all == all {
 		out = append(out, 'A')
+		bits |= 1 << strings.IndexByte(eventLetters+eventOthers, 'a') // A includes arrays
 	}
 	for _, c := range []byte(eventOrder) {
 		i := strings.IndexByte(eventLetters+eventOthers, c)

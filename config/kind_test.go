@@ -54,7 +54,7 @@ func TestKinds(t *testing.T) {
 		{"client-output-buffer-limit", "normal 1 2", "", 0, "Wrong number of arguments in buffer limit configuration."},
 		{"client-output-buffer-limit", "foo 1 2 3", "", 0, "Invalid client class specified in buffer limit configuration."},
 		{"client-output-buffer-limit", "normal -1 2 3", "", 0, "Error in hard, soft or soft_seconds setting in buffer limit configuration."},
-		{"notify-keyspace-events", "KEA", "AKE", 1<<13 - 1 - 1<<10, ""},
+		{"notify-keyspace-events", "KEA", "AKE", 1<<13 - 1 - 1<<10 | 1<<16, ""},
 		{"notify-keyspace-events", "VITSaKngoc", "ganocKSTIV", 1 | 1<<10 | 1<<11 | 0x7f<<14, ""},
 		{"notify-keyspace-events", "AaoE", "AoE", 1<<10 - 1 | 1<<12 | 1<<14 | 1<<16, ""},
 		{"notify-keyspace-events", "Kq", "", 0, "Invalid event class character. Use 'Ag$lshzxeKEtmdn'."},

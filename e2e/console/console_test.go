@@ -67,6 +67,7 @@ func testRedis(b *browser) {
 		{"set", "user:1:name", "ann"}, {"set", "user:2:name", "bob"}, {"set", "page:" + evil, evil}, {"set", "bin:\x00\xff\"'", "\x00\x01"}, {"hset", "user:1:cart", "apples", "3", evil, evil},
 		{"rpush", "queue", "first", "second"}, {"sadd", "tags", "red"}, {"zadd", "board", "17", "ann"}, {"xadd", "events", "1-1", "kind", "login"}, {"client", "setname", "the-test"},
 		{"json.set", "doc", "$", `{"name":` + strconv.Quote(evil) + `}`}, {"json.set", "bulk", "$", `{"blob":"` + strings.Repeat("x", 600<<10) + `"}`},
+		{"armset", "seats", "7", evil, "18446744073709551614", "last"},
 		{"bf.add", "seen", "a"}, {"topk.reserve", "trending", "3"}, {"topk.incrby", "trending", evil, "42"}, {"tdigest.create", "latency"}, {"tdigest.add", "latency", "12.5", "80"},
 	} {
 		if r := c.Do(words...); r.IsError() {
@@ -92,7 +93,8 @@ func testRedis(b *browser) {
 	for key, texts := range map[string][]string{
 		"user:1:cart": {"apples", "3", evil}, "page:" + evil: {evil}, "bin:\x00\xff\"'": {`\x00\x01`}, "queue": {"first", "second"}, "tags": {"red"}, "board": {"ann", "17"}, "events": {"1-1", "kind: login"}, "nosuch": {"There is no such key"},
 		"doc": {"object", `"name": ` + strconv.Quote(evil)}, "bulk": {`$["blob"]`, "string", "Only the first part"},
-		"seen": {"Bloom filter", "Number of items inserted"}, "trending": {"Top-K", evil, "42"}, "latency": {"t-digest", "0.999", "12.5"},
+		"seats": {"array", evil, "18446744073709551614", "last"},
+		"seen":  {"Bloom filter", "Number of items inserted"}, "trending": {"Top-K", evil, "42"}, "latency": {"t-digest", "0.999", "12.5"},
 	} {
 		b.open(at + "key?key=" + url.QueryEscape(key))
 		b.sees(texts...)
@@ -113,7 +115,7 @@ func testRedis(b *browser) {
 		b.Errorf("asked %q; the key is there: %v", b.asked, c.Do("exists", "bin:\x00\xff\"'"))
 	}
 
-	c.Do("del", "seen", "trending", "latency") // the list of the largest keys has ten places
+	c.Do("del", "seats", "seen", "trending", "latency") // the list of the largest keys has ten places
 	b.open(at + "top")
 	b.sees("Memory by prefix", "Largest keys", "Hot keys", "Memory by type", "user:1:name", evil)
 

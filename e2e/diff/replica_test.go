@@ -106,6 +106,8 @@ func inChain(t *testing.T, kind string, primary *harness.Server) *harness.Server
 	switch kind {
 	case "redis":
 		return harness.OracleRedis(t, split(args)...)
+	case "redis8":
+		return harness.Redis8.Start(t, harness.FreePort(t), split(args)...)
 	case "valkey":
 		return harness.Valkey.Start(t, harness.FreePort(t), split(args)...)
 	}

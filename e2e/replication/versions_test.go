@@ -109,3 +109,28 @@ func TestMigrateFieldTTLs(t *testing.T) {
 		t.Errorf("to a server without field TTLs: %q", got)
 	}
 }
+
+// Arrays arrive in full syncs and as commands, from Redis 8.8 through cachesrv to Redis 8.8.
+func TestArraysReplicateWithRedis8(t *testing.T) {
+	t.Parallel()
+	first := newNode(t, redis8, nil)
+	c := first.Dial(t)
+	mustDo(t, c, "ARINSERT", "a", "1", "2.5", "0.1", "short", "a longer text")
+	mustDo(t, c, "ARSET", "a", "18446744073709551614", "last")
+	middle := newNode(t, ours, first)
+	harness.CaughtUp(t, first.Server, middle.Server)
+	last := newNode(t, redis8, middle)
+	harness.CaughtUp(t, middle.Server, last.Server)
+	mustDo(t, c, "ARINSERT", "a", "next")
+	mustDo(t, c, "ARDELRANGE", "a", "0", "0")
+	mustDo(t, c, "ARRING", "b", "2", "x", "y", "z")
+	harness.CaughtUp(t, first.Server, middle.Server)
+	harness.CaughtUp(t, middle.Server, last.Server)
+	for _, replica := range []*node{middle, last} {
+		for _, key := range []string{"a", "b"} {
+			if got, want := mustDo(t, replica.Dial(t), "DUMP", key), mustDo(t, c, "DUMP", key); got != want {
+				t.Errorf("%s on %s: %q, want %q", key, replica.kind, got, want)
+			}
+		}
+	}
+}

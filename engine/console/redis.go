@@ -185,6 +185,7 @@ var contents = map[string]struct {
 	"set":    {"SCARD", "SSCAN", []string{"0", "COUNT", strconv.Itoa(partsShown)}, true, []string{"@Member"}},
 	"hash":   {"HLEN", "HSCAN", []string{"0", "COUNT", strconv.Itoa(partsShown)}, true, []string{"@Field", "@Value"}},
 	"zset":   {"ZCARD", "ZRANGE", []string{"0", strconv.Itoa(partsShown - 1), "WITHSCORES"}, false, []string{"@Member", "#Score"}},
+	"array":  {"ARCOUNT", "ARSCAN", []string{"0", "18446744073709551614", "LIMIT", strconv.Itoa(partsShown)}, false, []string{"Index", "@Value"}},
 	"stream": {"XLEN", "XREVRANGE", []string{"+", "-", "COUNT", strconv.Itoa(partsShown)}, false, []string{"Entry", "@Fields"}},
 }
 
@@ -233,6 +234,12 @@ func (s *redisServer) read(db int, key string) (item, error) {
 		it.Parts.add(quote(parts[1].Text))
 		it.More = size > bytesShown
 		return it, nil
+	case "array":
+		for _, element := range list {
+			if len(element.List) == 2 {
+				it.Parts.add(element.List[0].Text, quote(short(element.List[1].Text)))
+			}
+		}
 	case "stream":
 		for _, entry := range list {
 			if len(entry.List) == 2 {

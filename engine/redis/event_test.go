@@ -119,7 +119,7 @@ func TestEventsNeedListeners(t *testing.T) {
 	}
 	sub := dial(t, r.listen())
 	sub.expect(told("subscribe", "a", 1), "SUBSCRIBE", "a")
-	if command.Class(r.e.shared.Events.On.Load()) != 1<<14-1 {
+	if command.Class(r.e.shared.Events.On.Load()) != 1<<14-1|command.ClassArray {
 		t.Errorf("%b", r.e.shared.Events.On.Load())
 	}
 	sub.expect(told("unsubscribe", "a", 0), "UNSUBSCRIBE")

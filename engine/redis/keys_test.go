@@ -40,7 +40,8 @@ var typical = map[string]string{
 	"zmpop": "1 key min", "zrevrange": "key 0 -1", "zrangebylex": "key - +", "zrevrangebylex": "key + -", "zlexcount": "key - +", "zremrangebylex": "key - +",
 	"setbit": "key 7 1", "bf.reserve": "key 0.01 100",
 	"hsetex": "key fields 1 abc 1",
-	"xread":  "streams key 0", "xreadgroup": "group abc abc streams key >", "xtrim": "key maxlen 0", "xdelex": "key ids 1 1-1", "xackdel": "key abc ids 1 1-1",
+	"argrep": "key - + match abc", "arop": "key 0 9 sum", "arlastitems": "key 1",
+	"xread": "streams key 0", "xreadgroup": "group abc abc streams key >", "xtrim": "key maxlen 0", "xdelex": "key ids 1 1-1", "xackdel": "key abc ids 1 1-1",
 	"bzmpop": "0 1 key min", "blmpop": "0 1 key left", "blmove": "key key left right 0",
 	"linsert": "key before abc 1", "lmove": "key key left right", "lmpop": "2 key key right",
 }

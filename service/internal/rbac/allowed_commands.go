@@ -31,6 +31,9 @@ var clientCommands = strings.Fields(`
 	object|refcount object|help persist pexpire pexpireat pexpiretime pttl randomkey rename renamenx restore scan sort
 	sort_ro touch ttl type unlink wait waitaof
 
+	arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop arring
+	arscan arseek arset
+
 	geoadd geodist geohash geopos georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore
 
 	hdel hexists hexpire hexpireat hexpiretime hget hgetall hgetdel hgetex hincrby hincrbyfloat hkeys hlen hmget hmset

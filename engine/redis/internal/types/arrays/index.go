@@ -11,18 +11,24 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
-// parseUnsigned accepts what Redis does: besides plain digits, leading white space, zeros and a sign.
+// parseUnsigned accepts all that Redis does, since a Redis primary replicates indexes as they were written. Unless the
+// argument is a plain 64-bit integer, that is C's syntax: white space, a sign and digits, up to a zero byte.
 func parseUnsigned(arg []byte) (uint64, error) {
-	if n, ok := resp.ParseInt(arg); ok && n >= 0 {
+	if n, ok := resp.ParseInt(arg); ok && n < 0 {
+		return 0, errIndex
+	} else if ok {
 		return uint64(n), nil
 	}
+	arg, _, _ = bytes.Cut(arg, []byte{0})
 	digits, negative := bytes.CutPrefix(bytes.TrimLeft(arg, " \t\n\v\f\r"), []byte("-"))
 	if !negative {
 		digits = bytes.TrimPrefix(digits, []byte("+"))
 	}
 	n, err := strconv.ParseUint(string(digits), 10, 64)
-	if err != nil || negative && n != 0 {
+	if err != nil {
 		return 0, errIndex
+	} else if negative {
+		return -n, nil
 	}
 	return n, nil
 }
