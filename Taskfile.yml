@@ -49,7 +49,8 @@ tasks:
     cmds:
       - task: build
         vars: {PGO: 'off'}
-      - CGO_ENABLED=1 go build -race {{.UNIT}}
+      # With go-redis, which both race stages would otherwise compile at the same time.
+      - CGO_ENABLED=1 go build -race {{.UNIT}} github.com/redis/go-redis/v9
 
   install:
     desc: Install the reference servers and clients that the tests use
@@ -192,7 +193,7 @@ tasks:
 
   lint:new:
     desc: Run golangci-lint on lines changed since the release (if e2e/install.sh could not install it, the first run compiles it, which takes minutes)
-    env: {GOFLAGS: -pgo=off, CGO_ENABLED: 0}
+    env: {CGO_ENABLED: 0, GOGC: 400}
     cmds:
       - |
         lint=/opt/golangci-lint/bin/golangci-lint

@@ -119,11 +119,12 @@ func (r *report) run(arg string) {
 
 // stage runs one go test and takes in its events. It gives the CPU time of all its processes, which says more than the clock on a busy machine.
 func (r *report) stage(name string, args []string) (cpu time.Duration) {
-	env := os.Environ()
+	// The compiler and the linker collect garbage less often; the tests run with the default.
+	env := append(os.Environ(), "GOGC=400")
 	for len(args) > 0 && !strings.HasPrefix(args[0], "-") && strings.Contains(args[0], "=") {
 		env, args = append(env, args[0]), args[1:]
 	}
-	cmd := exec.Command("go", append([]string{"test", "-json"}, args...)...)
+	cmd := exec.Command("go", append([]string{"test", "-json", "-exec=env -u GOGC"}, args...)...)
 	cmd.Env = env
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()
