@@ -186,7 +186,9 @@ func (e *evaluation) page(in *cloudwatch.GetMetricDataInput, c cursor, room int)
 			}
 			points := remaining(t.series[c.series], c.at, in.ScanBy == "TimestampAscending")
 			r := resultWith(q, points[:min(room, len(points))])
-			if t.kind == anArray {
+			if t.kind == anArray && labeledBySearch(q) {
+				r.Label = t.label(c.series)
+			} else if t.kind == anArray {
 				r.Label += " " + t.label(c.series)
 			}
 			if len(points) > room {

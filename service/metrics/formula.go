@@ -36,12 +36,13 @@ const (
 // formula is read from left to right.
 type formula struct {
 	e     *evaluation
+	query cloudwatch.MetricDataQuery
 	text  string // what is left of it
 	depth int
 }
 
 func (e *evaluation) calculated(q cloudwatch.MetricDataQuery) (term, error) {
-	f := &formula{e: e, text: q.Expression}
+	f := &formula{e: e, query: q, text: q.Expression}
 	t, err := f.operation(0)
 	switch {
 	case err != nil:
@@ -197,7 +198,7 @@ func (f *formula) value() (term, error) {
 	if name != "" && f.next() != '(' {
 		return term{kind: aWord, word: name}, nil
 	}
-	if functions[name] == nil && name != metricsCall {
+	if functions[name] == nil && name != metricsCall && name != searchCall {
 		f.text = before
 		return term{}, f.wrong()
 	}
@@ -216,6 +217,9 @@ func (f *formula) call(name string) (term, error) {
 	}
 	if name == metricsCall {
 		return f.e.metrics(arguments)
+	}
+	if name == searchCall {
+		return f.e.search(f.query, arguments)
 	}
 	t, ok := functions[name](f.e, arguments)
 	if !ok {

@@ -19,10 +19,12 @@ var functions = map[string]function{
 	"LOG":  eachValue(math.Log), "LOG10": eachValue(math.Log10), "RUNNING_SUM": apart(runningSum),
 	"DIFF_TIME":       steps(func(before, now Point) float64 { return now.At.Sub(before.At).Seconds() }),
 	"DATAPOINT_COUNT": together(statistics["SampleCount"]), "METRIC_COUNT": metricCount,
-	"IF": choose, "FILL": fill, "PERIOD": periodOfSeries,
+	"IF": choose, "FILL": fill, "PERIOD": periodOfSeries, "REMOVE_EMPTY": removeEmpty,
 }
 
-func functionNames() []string { return append(slices.Sorted(maps.Keys(functions)), metricsCall) }
+func functionNames() []string {
+	return append(slices.Sorted(maps.Keys(functions)), metricsCall, searchCall)
+}
 
 // together aggregates several series into one, or one series into a scalar.
 func together(of statistic) function {
@@ -68,6 +70,20 @@ func metricCount(_ *evaluation, arguments []term) (term, bool) {
 		return term{}, false
 	}
 	return term{number: float64(len(arguments[0].series))}, true
+}
+
+// removeEmpty drops the series of an array that have no points.
+func removeEmpty(_ *evaluation, arguments []term) (term, bool) {
+	if len(arguments) != 1 || arguments[0].kind != anArray {
+		return term{}, false
+	}
+	out := term{kind: anArray, period: arguments[0].period}
+	for i, list := range arguments[0].series {
+		if len(list) > 0 {
+			out.series, out.labels = append(out.series, list), append(out.labels, arguments[0].label(i))
+		}
+	}
+	return out, true
 }
 
 func runningSum(list []Point) []Point {
