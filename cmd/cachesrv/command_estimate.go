@@ -14,27 +14,29 @@ import (
 
 	"github.com/cachesrv/cachesrv/cmd/cachesrv/estimate"
 	"github.com/cachesrv/cachesrv/config"
+	"github.com/cachesrv/cachesrv/service/nodetype"
 )
 
 // estimateFlags are the command's flags.
 type estimateFlags struct {
-	engine, keys, valueSize, kind, requests, host string
-	keySize, elements, replicas, spare            int
-	expire, json                                  bool
+	engine, keys, valueSize, kind, requests, host, prices string
+	keySize, elements, replicas, spare, backups           int
+	expire, json                                          bool
 }
 
 func estimateCommand() *cobra.Command {
 	var f estimateFlags
 	c := &cobra.Command{
 		Use:   "estimate",
-		Short: "Estimate the memory, node type and hosts that a cache needs",
+		Short: "Estimate the memory, node type, hosts and monthly cost of a cache",
 		Long: `Estimate memory, node type and hosts from the expected keys, sizes, replicas and traffic.
 
 The command measures sample keys in the same storage engine that the server uses. For the actual usage of a running
 server, use CACHESRV TOP, or stats top for memcached.`,
 		Example: `  cachesrv estimate --keys=20m --key-size=30 --value-size=200-800
   cachesrv estimate --keys=1m --type=hash --elements=20 --value-size=16 --replicas=1 --requests=200k
-  cachesrv estimate --engine=memcached --keys=50m --value-size=1000 --host-memory=64gb`,
+  cachesrv estimate --engine=memcached --keys=50m --value-size=1000 --host-memory=64gb
+  cachesrv estimate --keys=20m --replicas=1 --prices=prices.csv --backups=7`,
 		Args: noArguments,
 		RunE: func(c *cobra.Command, _ []string) error { return f.run(c.OutOrStdout()) },
 	}
@@ -50,6 +52,8 @@ server, use CACHESRV TOP, or stats top for memcached.`,
 	flags.StringVar(&f.requests, "requests", "0", "requests per second: 50000, 200k")
 	flags.IntVar(&f.spare, "spare", 20, "percentage of memory to keep free")
 	flags.StringVar(&f.host, "host-memory", "", "memory per host, such as 64gb, to calculate the number of hosts")
+	flags.StringVar(&f.prices, "prices", "", "CSV file with your prices, to calculate the monthly cost")
+	flags.IntVar(&f.backups, "backups", 0, "number of snapshots that are kept, for the monthly cost")
 	flags.BoolVar(&f.json, "json", false, "print the result as JSON")
 	return c
 }
@@ -66,11 +70,16 @@ func (f *estimateFlags) run(out io.Writer) error {
 	if err != nil {
 		return err
 	}
+	cost, err := f.cost(plan)
+	if err != nil {
+		return err
+	}
 	if f.json {
 		text, err := json.MarshalIndent(struct {
 			KeyBytes float64 `json:"key_bytes"`
 			estimate.Plan
-		}{load.KeyBytes, plan}, "", "  ")
+			Cost *estimate.Cost `json:"monthly_cost,omitempty"`
+		}{load.KeyBytes, plan, cost}, "", "  ")
 		if err != nil {
 			return err
 		}
@@ -87,7 +96,49 @@ maxmemory    %s for each node, of which %d %% stay free
 ElastiCache  %s (%.2f GiB, a quarter of it reserved), %s
 or           %s, each with %s of memory and %s
 `, load.KeyBytes, memoryText(plan.Data), memoryText(plan.MaxMemory), f.spare, plan.Type.Name, plan.Type.Memory, nodes, count(plan.Hosts, "host"), memoryText(plan.HostBytes), count(plan.HostCPUs, "CPU"))
+	if err == nil && cost != nil {
+		_, err = io.WriteString(out, costText(cost))
+	}
 	return err
+}
+
+// cost prices a plan. It returns nil without a price table.
+func (f *estimateFlags) cost(plan estimate.Plan) (*estimate.Cost, error) {
+	switch {
+	case f.backups < 0:
+		return nil, errors.New("--backups must not be negative")
+	case f.backups > 0 && f.engine == "memcached":
+		return nil, errors.New("ElastiCache has no snapshots for memcached: --backups is for redis")
+	case f.backups > 0 && f.prices == "":
+		return nil, errors.New("--backups needs --prices")
+	case f.prices == "":
+		return nil, nil
+	}
+	prices, err := nodetype.ReadPrices(f.prices)
+	if err != nil {
+		return nil, err
+	}
+	cost, err := plan.Cost(prices, f.engine, f.backups)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", f.prices, err)
+	}
+	return cost, nil
+}
+
+func costText(c *estimate.Cost) string {
+	text := "a month      " + money(c.Total, c.Currency)
+	if c.Backups > 0 {
+		text += fmt.Sprintf(": %.2f for nodes and up to %.2f for snapshots", c.Nodes, c.Backups)
+	}
+	for _, r := range c.Reserved {
+		text += fmt.Sprintf("\nreserved     %s a month for %s, %s", money(r.Total, c.Currency), count(r.Years, "year"), r.Type)
+	}
+	return text + "\n"
+}
+
+// money formats an amount. The currency may be empty.
+func money(amount float64, currency string) string {
+	return strings.TrimSpace(fmt.Sprintf("%.2f %s", amount, currency))
 }
 
 // count formats a count with its noun.

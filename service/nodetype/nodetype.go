@@ -1,4 +1,5 @@
-// Package nodetype lists ElastiCache's node types with their memory, as its documents do.
+// Package nodetype lists ElastiCache's node types with their memory, as its documents do, and reads the operator's
+// prices for them.
 package nodetype
 
 import "strings"
