@@ -117,6 +117,16 @@ tasks:
       - e2e/install-terraform.sh {{.TERRAFORM_DIR}}
       - PATH={{.TERRAFORM_DIR}}/bin:$PATH TF_CLI_CONFIG_FILE={{.TERRAFORM_DIR}}/terraformrc CACHESRV_BIN={{.BIN}} go test -tags=terraform -count=1 -v -timeout 30m -run Terraform ./e2e/service
 
+  campaign:modules:
+    desc: Test the service with terraform-aws-modules/elasticache, checked out in MODULE, and with a CloudWatch exporter that is built from source (several minutes)
+    deps: [build]
+    requires: {vars: [MODULE]}
+    vars: {TERRAFORM_DIR: '{{.TERRAFORM_DIR | default "/opt/terraform"}}'}
+    cmds:
+      - e2e/install-terraform.sh {{.TERRAFORM_DIR}}
+      - GOBIN={{.TERRAFORM_DIR}}/bin go install github.com/prometheus-community/yet-another-cloudwatch-exporter/cmd/yace@v0.64.0
+      - PATH={{.TERRAFORM_DIR}}/bin:$PATH TF_CLI_CONFIG_FILE={{.TERRAFORM_DIR}}/terraformrc CACHESRV_BIN={{.BIN}} ELASTICACHE_MODULE={{.MODULE}} go test -tags=terraform -count=1 -v -timeout 30m -run 'TestModule|TestExporter' ./e2e/service
+
   campaign:simulation:
     desc: Simulate 20,000 fault schedules against groups and clusters in virtual time, one process per CPU (about 75 CPU-minutes; CACHESRV_SEED sets the first seed)
     cmds:

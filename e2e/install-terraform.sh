@@ -16,6 +16,10 @@ if [ ! -x "$dir/bin/terraform" ] || [ ! -d "$dir/plugins/registry.terraform.io/h
   micromamba create -y -q -p "$dir" -c conda-forge terraform=1.15.5 "terraform-provider-aws=$provider" >/dev/null || { rm -rf "$dir"; exit 1; }
 fi
 
+if [ ! -d "$dir/plugins/registry.terraform.io/hashicorp/random" ]; then # terraform-aws-modules/elasticache requires it
+  micromamba install -y -q -p "$dir" -c conda-forge terraform-provider-random=3.9.0 >/dev/null
+fi
+
 cat >"$dir/terraformrc" <<END
 provider_installation {
   filesystem_mirror { path = "$(cd "$dir" && pwd)/plugins" }

@@ -20,9 +20,12 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/backups"
 	"github.com/cachesrv/cachesrv/service/internal/controller"
 	"github.com/cachesrv/cachesrv/service/internal/datadir"
+	"github.com/cachesrv/cachesrv/service/internal/ec2"
 	"github.com/cachesrv/cachesrv/service/internal/machine"
 	"github.com/cachesrv/cachesrv/service/internal/monitor"
 	"github.com/cachesrv/cachesrv/service/internal/state"
+	"github.com/cachesrv/cachesrv/service/internal/sts"
+	"github.com/cachesrv/cachesrv/service/internal/tagging"
 	"github.com/cachesrv/cachesrv/service/metrics"
 )
 
@@ -38,6 +41,8 @@ type Options struct {
 	Log       hclog.Logger
 
 	ReplaceAfter time.Duration // how long a host may be unreachable before its nodes are rebuilt elsewhere
+	// DeferModifications makes changes without ApplyImmediately wait for the cache's maintenance window.
+	DeferModifications bool
 }
 
 // SigningPath is the URL path of the certificate with which subscribers verify messages.
@@ -79,6 +84,7 @@ func start(o Options, local *machine.Local, fleet state.Fleet) (*Service, error)
 	backups.Resume(s)
 	s.Start("snapshot schedule", func() { backups.RunSchedule(s) })
 	s.Start("metrics", func() { monitor.CollectMetrics(s, actions.NewScaler(s).Scale) })
+	s.Start("maintenance windows", func() { actions.RunMaintenance(s) })
 	s.Start("log delivery", func() { monitor.DeliverLogs(s) })
 	s.Start("certificate authority", s.WatchAuthority)
 	s.Start("notifications", s.PublishNotifications)
@@ -110,6 +116,11 @@ func (s *Service) TopicActions() api.Table { return actions.SNS(s.state) }
 
 // Audit appends an entry to the audit log.
 func (s *Service) Audit(e api.AuditEntry) { s.audit.Append(e) }
+
+// AddRelatedAPIs adds the supported actions of EC2, STS and the tagging API to a server, and returns it.
+func (s *Service) AddRelatedAPIs(to *api.Server) *api.Server {
+	return to.Add(ec2.Model, actions.EC2(s.state)).Add(sts.Model, actions.STS()).Add(tagging.Model, actions.Tagging(s.state))
+}
 
 // Latest returns the most recent key metrics of each cache.
 func (s *Service) Latest() map[string]metrics.Glance { return s.state.Metrics.Latest(time.Now()) }

@@ -68,6 +68,7 @@ stops, and it adopts them again when it starts.`,
 	flags.StringSliceVar(&at.Join, "join", nil, "one or more hosts of an existing service to join")
 	flags.StringVar(&at.Zone, "zone", "", "availability zone of this host, such as us-east-1a (the default)")
 	flags.DurationVar(&o.ReplaceAfter, "replace-after", 5*time.Minute, "how long a host may be unreachable before its replicas are recreated on other hosts")
+	flags.BoolVar(&o.DeferModifications, "defer-modifications", false, "let modifications without ApplyImmediately wait for the maintenance window, as in ElastiCache")
 	stop := &cobra.Command{
 		Use:   "stop",
 		Short: "Shut down all caches cleanly after the service has stopped; its next start restarts them",
@@ -85,7 +86,7 @@ stops, and it adopts them again when it starts.`,
 		},
 	}
 	stop.Flags().StringVar(&o.Dir, "dir", "/var/lib/cachesrv/service", "data directory of the service")
-	c.AddCommand(stop, serviceAllowCommand(), serviceHostsCommand(), serviceRecoverCommand())
+	c.AddCommand(stop, serviceAllowCommand(), serviceHostsCommand(), serviceCostsCommand(), serviceRecoverCommand())
 	return c
 }
 
@@ -165,6 +166,7 @@ func openService(o service.Options, at service.HostOptions) (routes http.Handler
 		access := api.Options{Keys: full, ReadOnlyKeys: readOnly, Audit: s.Audit, Log: o.Log}
 		routes, answers := http.NewServeMux(), api.NewServer(s.Actions(), access).
 			Add(cloudwatch.Model, s.MetricActions()).Add(autoscaling.Model, s.ScalingActions()).Add(sns.Model, s.TopicActions()).Add(logs.Model, s.LogActions())
+		s.AddRelatedAPIs(answers)
 		routes.HandleFunc("GET "+service.SigningPath, s.ServeSigning)
 		routes.Handle("/", answers)
 		routes.Handle(console.Base+"/", console.New(answers, s.Latest, keys, o.Log))

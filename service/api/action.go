@@ -17,6 +17,7 @@ type Model struct {
 	Version   string
 	Namespace string    // of its XML
 	Target    string    // "" if its clients send only forms
+	EC2       bool      // its responses have EC2's envelope
 	Invalid   Fault     // its error for a malformed request
 	Actions   []*Action // by name
 }

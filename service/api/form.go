@@ -50,15 +50,15 @@ func decodeStructure(v reflect.Value, list []parameter, at string) error {
 		below[word] = append(below[word], p)
 	}
 	for i, m := range MembersOf(v.Type()) {
-		given := below[m.Name]
-		delete(below, m.Name)
+		given := below[m.Parameter]
+		delete(below, m.Parameter)
 		if len(given) > 0 {
 			if err := decodeMember(v.Field(i), m, given); err != nil {
 				return err
 			}
 		}
 		if m.Required && (len(given) == 0 || blank(v.Field(i))) {
-			return InvalidParameterValueException.New("The parameter %s%s must be provided and must not be blank.", at, m.Name)
+			return InvalidParameterValueException.New("The parameter %s%s must be provided and must not be blank.", at, m.Parameter)
 		}
 	}
 	if len(below) > 0 {
@@ -94,11 +94,14 @@ func decodeList(v reflect.Value, m Member, list []parameter) error {
 		if p.rest == "" && p.value == "" && len(list) == 1 {
 			break
 		}
-		word, below := p.next()
+		word, below := m.Item, p
+		if !m.Flat {
+			word, below = p.next()
+		}
 		index, below := below.next()
 		number, err := strconv.Atoi(index)
 		if err != nil || word != m.Item && word != "member" {
-			return InvalidParameterValueException.New("The parameter %s is a list: name its elements %s.%s.1 and so on.", strconv.Quote(p.name), m.Name, m.Item)
+			return InvalidParameterValueException.New("The parameter %s is a list: name its elements %s and so on.", strconv.Quote(p.name), m.ElementName(m.Parameter, 1))
 		}
 		elements[number] = append(elements[number], below)
 	}

@@ -5,6 +5,7 @@ package api
 import (
 	"context"
 	"net/url"
+	"slices"
 	"strings"
 )
 
@@ -53,7 +54,7 @@ func (s *Server) Members(version, action string, form url.Values) url.Values {
 	known := url.Values{}
 	for name, values := range form {
 		word, _, _ := strings.Cut(name, ".")
-		if _, is := a.In.FieldByName(word); is {
+		if slices.ContainsFunc(MembersOf(a.In), func(m Member) bool { return m.Parameter == word }) {
 			known[name] = values
 		}
 	}

@@ -16,6 +16,18 @@ type AllowNetworksInput struct {
 	Networks []string `item:"member"`
 }
 
+type BatchApplyUpdateActionInput struct {
+	ReplicationGroupIds []string `item:"member"`
+	CacheClusterIds     []string `item:"member"`
+	ServiceUpdateName   string   `required:"true"`
+}
+
+type BatchStopUpdateActionInput struct {
+	ReplicationGroupIds []string `item:"member"`
+	CacheClusterIds     []string `item:"member"`
+	ServiceUpdateName   string   `required:"true"`
+}
+
 type CompleteMigrationInput struct {
 	ReplicationGroupId string `required:"true"`
 	Force              bool
@@ -228,6 +240,10 @@ type DescribeCacheSubnetGroupsInput struct {
 	CacheSubnetGroupName string
 	MaxRecords           *int
 	Marker               string
+}
+
+type DescribeCostsInput struct {
+	TagKey string
 }
 
 type DescribeEngineDefaultParametersInput struct {
@@ -453,6 +469,13 @@ type ModifyUserGroupInput struct {
 	UserIdsToAdd    []string `item:"member"`
 	UserIdsToRemove []string `item:"member"`
 	Engine          string
+}
+
+type PurchaseReservedCacheNodesOfferingInput struct {
+	ReservedCacheNodesOfferingId string `required:"true"`
+	ReservedCacheNodeId          string
+	CacheNodeCount               *int
+	Tags                         []Tag `item:"Tag"`
 }
 
 type RebootCacheClusterInput struct {

@@ -10,6 +10,10 @@ type AllowNetworksOutput struct {
 	AllowedNetworks []AllowedNetworks `item:"member"`
 }
 
+type BatchApplyUpdateActionOutput = UpdateActionResultsMessage
+
+type BatchStopUpdateActionOutput = UpdateActionResultsMessage
+
 type CompleteMigrationOutput struct {
 	ReplicationGroup *ReplicationGroup
 }
@@ -103,6 +107,16 @@ type DescribeCacheSubnetGroupsOutput struct {
 	CacheSubnetGroups []CacheSubnetGroup `item:"CacheSubnetGroup"`
 }
 
+type DescribeCostsOutput struct {
+	Currency              string
+	MonthlyCost           float64
+	UnusedReservationCost float64
+	OtherBackupCost       float64
+	Caches                []CacheCost `item:"member"`
+	Tags                  []TagCost   `item:"member"`
+	MissingPrices         []string    `item:"member"`
+}
+
 type DescribeEngineDefaultParametersOutput struct {
 	EngineDefaults *EngineDefaults
 }
@@ -126,11 +140,13 @@ type DescribeReplicationGroupsOutput struct {
 	ReplicationGroups []ReplicationGroup `item:"ReplicationGroup"`
 }
 
+// Deprecated: DescribeReservedCacheNodes returns a [ReservedCacheNodeMessage].
 type DescribeReservedCacheNodesOutput struct {
 	Marker             string
 	ReservedCacheNodes []struct{} `item:"ReservedCacheNode"`
 }
 
+// Deprecated: DescribeReservedCacheNodesOfferings returns a [ReservedCacheNodesOfferingMessage].
 type DescribeReservedCacheNodesOfferingsOutput struct {
 	Marker                      string
 	ReservedCacheNodesOfferings []struct{} `item:"ReservedCacheNodesOffering"`
@@ -146,6 +162,7 @@ type DescribeServerlessCachesOutput struct {
 	ServerlessCaches []struct{} `item:"member"`
 }
 
+// Deprecated: DescribeServiceUpdates returns a [ServiceUpdatesMessage].
 type DescribeServiceUpdatesOutput struct {
 	Marker         string
 	ServiceUpdates []struct{} `item:"ServiceUpdate"`
@@ -156,6 +173,7 @@ type DescribeSnapshotsOutput struct {
 	Snapshots []Snapshot `item:"Snapshot"`
 }
 
+// Deprecated: DescribeUpdateActions returns a [UpdateActionsMessage].
 type DescribeUpdateActionsOutput struct {
 	Marker        string
 	UpdateActions []struct{} `item:"UpdateAction"`
@@ -203,6 +221,10 @@ type ModifyReplicationGroupShardConfigurationOutput struct {
 type ModifyUserOutput = User
 
 type ModifyUserGroupOutput = UserGroup
+
+type PurchaseReservedCacheNodesOfferingOutput struct {
+	ReservedCacheNode *ReservedCacheNode
+}
 
 type RebootCacheClusterOutput struct {
 	CacheCluster *CacheCluster

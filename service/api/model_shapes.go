@@ -63,6 +63,23 @@ type CacheCluster struct {
 	WarmStandbyEnabled                 *bool
 }
 
+type CacheCost struct {
+	CacheId             string
+	SourceType          string
+	Engine              string
+	CacheNodeType       string
+	Nodes               int
+	ReservedNodes       int
+	NodeCost            float64
+	BackupGB            float64
+	BackupCost          float64
+	MonthlyCost         float64
+	Priced              bool
+	Advice              string
+	RecommendedNodeType string
+	MonthlySavings      float64
+}
+
 type CacheEngineVersion struct {
 	Engine                        string
 	EngineVersion                 string
@@ -97,6 +114,17 @@ type CacheNodeTypeSpecificParameter struct {
 type CacheNodeTypeSpecificValue struct {
 	CacheNodeType string
 	Value         string
+}
+
+type CacheNodeUpdateStatus struct {
+	CacheNodeId                  string
+	NodeUpdateStatus             string `enum:"not-applied,waiting-to-start,in-progress,stopping,stopped,complete"`
+	NodeDeletionDate             time.Time
+	NodeUpdateStartDate          time.Time
+	NodeUpdateEndDate            time.Time
+	NodeUpdateInitiatedBy        string `enum:"system,customer"`
+	NodeUpdateInitiatedDate      time.Time
+	NodeUpdateStatusModifiedDate time.Time
 }
 
 type CacheParameterGroup struct {
@@ -250,6 +278,23 @@ type NodeGroupMember struct {
 	CurrentRole               string
 }
 
+type NodeGroupMemberUpdateStatus struct {
+	CacheClusterId               string
+	CacheNodeId                  string
+	NodeUpdateStatus             string `enum:"not-applied,waiting-to-start,in-progress,stopping,stopped,complete"`
+	NodeDeletionDate             time.Time
+	NodeUpdateStartDate          time.Time
+	NodeUpdateEndDate            time.Time
+	NodeUpdateInitiatedBy        string `enum:"system,customer"`
+	NodeUpdateInitiatedDate      time.Time
+	NodeUpdateStatusModifiedDate time.Time
+}
+
+type NodeGroupUpdateStatus struct {
+	NodeGroupId                 string
+	NodeGroupMemberUpdateStatus []NodeGroupMemberUpdateStatus `item:"NodeGroupMemberUpdateStatus"`
+}
+
 type NodeSnapshot struct {
 	CacheClusterId         string
 	NodeGroupId            string
@@ -301,6 +346,18 @@ type PendingModifiedValues struct {
 	ScaleConfig               *ScaleConfig
 }
 
+type ProcessedUpdateAction struct {
+	ReplicationGroupId string
+	CacheClusterId     string
+	ServiceUpdateName  string
+	UpdateActionStatus string `enum:"not-applied,waiting-to-start,in-progress,stopping,stopped,complete,scheduling,scheduled,not-applicable"`
+}
+
+type RecurringCharge struct {
+	RecurringChargeAmount    float64
+	RecurringChargeFrequency string
+}
+
 type ReplicationGroup struct {
 	ReplicationGroupId         string
 	Description                string
@@ -348,6 +405,43 @@ type ReplicationGroupPendingModifiedValues struct {
 	ClusterMode               string `enum:"enabled,disabled,compatible"`
 }
 
+type ReservedCacheNode struct {
+	ReservedCacheNodeId          string
+	ReservedCacheNodesOfferingId string
+	CacheNodeType                string
+	StartTime                    time.Time
+	Duration                     int
+	FixedPrice                   float64
+	UsagePrice                   float64
+	CacheNodeCount               int
+	ProductDescription           string
+	OfferingType                 string
+	State                        string
+	RecurringCharges             []RecurringCharge `item:"RecurringCharge"`
+	ReservationARN               string
+}
+
+type ReservedCacheNodeMessage struct {
+	Marker             string
+	ReservedCacheNodes []ReservedCacheNode `item:"ReservedCacheNode"`
+}
+
+type ReservedCacheNodesOffering struct {
+	ReservedCacheNodesOfferingId string
+	CacheNodeType                string
+	Duration                     int
+	FixedPrice                   float64
+	UsagePrice                   float64
+	ProductDescription           string
+	OfferingType                 string
+	RecurringCharges             []RecurringCharge `item:"RecurringCharge"`
+}
+
+type ReservedCacheNodesOfferingMessage struct {
+	Marker                      string
+	ReservedCacheNodesOfferings []ReservedCacheNodesOffering `item:"ReservedCacheNodesOffering"`
+}
+
 type ReshardingConfiguration struct {
 	NodeGroupId                string
 	PreferredAvailabilityZones []string `item:"AvailabilityZone"`
@@ -365,6 +459,26 @@ type ScaleConfig struct {
 type SecurityGroupMembership struct {
 	SecurityGroupId string
 	Status          string
+}
+
+type ServiceUpdate struct {
+	ServiceUpdateName                     string
+	ServiceUpdateReleaseDate              time.Time
+	ServiceUpdateEndDate                  time.Time
+	ServiceUpdateSeverity                 string `enum:"critical,important,medium,low"`
+	ServiceUpdateRecommendedApplyByDate   time.Time
+	ServiceUpdateStatus                   string `enum:"available,cancelled,expired"`
+	ServiceUpdateDescription              string
+	ServiceUpdateType                     string `enum:"security-update"`
+	Engine                                string
+	EngineVersion                         string
+	AutoUpdateAfterRecommendedApplyByDate *bool
+	EstimatedUpdateTime                   string
+}
+
+type ServiceUpdatesMessage struct {
+	Marker         string
+	ServiceUpdates []ServiceUpdate `item:"ServiceUpdate"`
 }
 
 type SlotMigration struct {
@@ -418,6 +532,13 @@ type Tag struct {
 	Value string `always:"true"`
 }
 
+type TagCost struct {
+	Key         string
+	Value       string
+	Caches      int
+	MonthlyCost float64
+}
+
 type TagListMessage struct {
 	TagList []Tag `item:"Tag"`
 }
@@ -425,6 +546,44 @@ type TagListMessage struct {
 type TimeRangeFilter struct {
 	StartTime time.Time
 	EndTime   time.Time
+}
+
+type UnprocessedUpdateAction struct {
+	ReplicationGroupId string
+	CacheClusterId     string
+	ServiceUpdateName  string
+	ErrorType          string
+	ErrorMessage       string
+}
+
+type UpdateAction struct {
+	ReplicationGroupId                  string
+	CacheClusterId                      string
+	ServiceUpdateName                   string
+	ServiceUpdateReleaseDate            time.Time
+	ServiceUpdateSeverity               string `enum:"critical,important,medium,low"`
+	ServiceUpdateStatus                 string `enum:"available,cancelled,expired"`
+	ServiceUpdateRecommendedApplyByDate time.Time
+	ServiceUpdateType                   string `enum:"security-update"`
+	UpdateActionAvailableDate           time.Time
+	UpdateActionStatus                  string `enum:"not-applied,waiting-to-start,in-progress,stopping,stopped,complete,scheduling,scheduled,not-applicable"`
+	NodesUpdated                        string
+	UpdateActionStatusModifiedDate      time.Time
+	SlaMet                              string                  `enum:"yes,no,n/a"`
+	NodeGroupUpdateStatus               []NodeGroupUpdateStatus `item:"NodeGroupUpdateStatus"`
+	CacheNodeUpdateStatus               []CacheNodeUpdateStatus `item:"CacheNodeUpdateStatus"`
+	EstimatedUpdateTime                 string
+	Engine                              string
+}
+
+type UpdateActionResultsMessage struct {
+	ProcessedUpdateActions   []ProcessedUpdateAction   `item:"ProcessedUpdateAction"`
+	UnprocessedUpdateActions []UnprocessedUpdateAction `item:"UnprocessedUpdateAction"`
+}
+
+type UpdateActionsMessage struct {
+	Marker        string
+	UpdateActions []UpdateAction `item:"UpdateAction"`
 }
 
 type User struct {

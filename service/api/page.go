@@ -12,16 +12,15 @@ import (
 	"time"
 )
 
-const (
-	pageDefault = 100
-	pageMost    = 100
-)
+// pageMost is the largest and the default page size, unless the limit's member has a tag such as most:"1000".
+const pageMost = 100
 
-// Paging names the pagination members of an action. The model has two naming schemes for them.
+// Paging names the pagination members of an action. The models have three naming schemes for them.
 type Paging struct {
 	Marker, Limit string
 	Inner         string // the member of the output that has the list and the marker, "" for the output itself
 	List          string
+	most          int
 }
 
 // pagingOf finds the pagination members, or returns nil. If an output has several lists, the first is paginated.
@@ -30,8 +29,16 @@ func pagingOf(a *Action) *Paging {
 	if _, ok := a.In.FieldByName("NextToken"); ok {
 		p.Marker, p.Limit = "NextToken", "MaxResults"
 	}
-	if _, ok := a.In.FieldByName(p.Limit); !ok {
+	if _, ok := a.In.FieldByName("PaginationToken"); ok {
+		p.Marker, p.Limit = "PaginationToken", "ResourcesPerPage"
+	}
+	limit, ok := a.In.FieldByName(p.Limit)
+	if !ok {
 		return nil
+	}
+	p.most = pageMost
+	if most, err := strconv.Atoi(limit.Tag.Get("most")); err == nil {
+		p.most = most
 	}
 	out := a.Out
 	if _, ok := out.FieldByName(p.Marker); !ok {
@@ -55,12 +62,12 @@ func (p *Paging) cut(in, out any) error {
 		}
 		to = to.Elem()
 	}
-	limit := pageDefault
+	limit := p.most
 	if asked := from.FieldByName(p.Limit); !asked.IsNil() {
 		limit = int(asked.Elem().Int())
 	}
-	if limit < 1 || limit > pageMost {
-		return InvalidParameterValueException.New("The parameter %s must be from 1 to %d, not %d.", p.Limit, pageMost, limit)
+	if limit < 1 || limit > p.most {
+		return InvalidParameterValueException.New("The parameter %s must be from 1 to %d, not %d.", p.Limit, p.most, limit)
 	}
 	list, marker := to.FieldByName(p.List), from.FieldByName(p.Marker).String()
 	if marker == "" && list.Len() <= limit {
@@ -82,13 +89,13 @@ func (p *Paging) cut(in, out any) error {
 // sortKey orders events by time, newest first, and resources by ARN or name.
 func sortKey(v reflect.Value) string {
 	for _, name := range []string{"Date", "StartTime"} { // of events and scaling activities
-		if at := v.FieldByName(name); at.IsValid() && !v.FieldByName("Schedule").IsValid() {
+		if at := v.FieldByName(name); at.IsValid() && !v.FieldByName("Schedule").IsValid() && !v.FieldByName("ReservationARN").IsValid() {
 			return TimeKey(at.Interface().(time.Time), true)
 		}
 	}
 	key := v.Field(0).String()
 	// Where the first member is not unique.
-	for _, name := range []string{"EngineVersion", "ScalableTargetARN", "ScheduledActionARN"} {
+	for _, name := range []string{"CacheClusterId", "ServiceUpdateName", "EngineVersion", "ScalableTargetARN", "ScheduledActionARN"} {
 		if part := v.FieldByName(name); part.IsValid() && !v.FieldByName("ARN").IsValid() {
 			key += " " + part.String()
 		}

@@ -16,6 +16,12 @@ import (
 func encodeAnswer(m *Model, a *Action, out any, id string) []byte {
 	b := &bytes.Buffer{}
 	b.WriteString("<" + a.Name + `Response xmlns="` + m.Namespace + `">`)
+	if m.EC2 {
+		encodeElement(b, "requestId", id)
+		encodeMembers(b, reflect.ValueOf(out).Elem(), true)
+		b.WriteString("</" + a.Name + "Response>\n")
+		return b.Bytes()
+	}
 	if v := reflect.ValueOf(out).Elem(); v.NumField() > 0 {
 		b.WriteString("<" + a.Name + "Result>")
 		encodeMembers(b, v, true)
@@ -29,6 +35,15 @@ func encodeAnswer(m *Model, a *Action, out any, id string) []byte {
 
 func encodeError(m *Model, e *Error, id string) []byte {
 	b := &bytes.Buffer{}
+	if m.EC2 {
+		b.WriteString("<Response><Errors><Error>")
+		encodeElement(b, "Code", e.Code)
+		encodeElement(b, "Message", e.Message)
+		b.WriteString("</Error></Errors>")
+		encodeElement(b, "RequestID", id)
+		b.WriteString("</Response>\n")
+		return b.Bytes()
+	}
 	b.WriteString(`<ErrorResponse xmlns="` + m.Namespace + `"><Error>`)
 	encodeElement(b, "Type", e.blame())
 	encodeElement(b, "Code", e.Code)
@@ -46,14 +61,14 @@ func encodeMembers(b *bytes.Buffer, v reflect.Value, top bool) {
 			continue
 		}
 		if m.Item == "" {
-			encodeValue(b, m.Name, field)
+			encodeValue(b, m.Element, field)
 			continue
 		}
-		b.WriteString("<" + m.Name + ">")
+		b.WriteString("<" + m.Element + ">")
 		for n := range field.Len() {
 			encodeValue(b, m.Item, field.Index(n))
 		}
-		b.WriteString("</" + m.Name + ">")
+		b.WriteString("</" + m.Element + ">")
 	}
 }
 

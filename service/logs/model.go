@@ -4,25 +4,64 @@ package logs
 
 import "github.com/cachesrv/cachesrv/service/api"
 
-// Model has only read actions. Events are written by log delivery.
+// Model has no action that writes events: only log delivery does.
 var Model = &api.Model{
 	Name: "CloudWatch Logs", Version: "2014-03-28", Target: "Logs_20140328",
 	Actions: []*api.Action{
+		api.NewAction[CreateLogGroupInput, NoOutput]("CreateLogGroup"),
+		api.NewAction[GroupInput, NoOutput]("DeleteLogGroup"),
+		api.NewAction[GroupInput, NoOutput]("DeleteRetentionPolicy"),
 		api.NewAction[DescribeLogGroupsInput, DescribeLogGroupsOutput]("DescribeLogGroups"),
 		api.NewAction[DescribeLogStreamsInput, DescribeLogStreamsOutput]("DescribeLogStreams"),
 		api.NewAction[FilterLogEventsInput, FilterLogEventsOutput]("FilterLogEvents"),
 		api.NewAction[GetLogEventsInput, GetLogEventsOutput]("GetLogEvents"),
+		api.NewAction[ListTagsForResourceInput, ListTagsForResourceOutput]("ListTagsForResource"),
+		api.NewAction[PutRetentionPolicyInput, NoOutput]("PutRetentionPolicy"),
+		api.NewAction[TagResourceInput, NoOutput]("TagResource"),
+		api.NewAction[UntagResourceInput, NoOutput]("UntagResource"),
 	},
 }
 
+// The errors that clients distinguish.
 var (
-	notFound = api.Fault{Code: "ResourceNotFoundException"}
-	invalid  = api.Fault{Code: "InvalidParameterException"}
+	NotFound      = api.Fault{Code: "ResourceNotFoundException"}
+	Invalid       = api.Fault{Code: "InvalidParameterException"}
+	AlreadyExists = api.Fault{Code: "ResourceAlreadyExistsException"}
 )
 
 type (
+	NoOutput   struct{}
+	GroupInput struct {
+		Group string `name:"logGroupName" required:"true"`
+	}
+	CreateLogGroupInput struct {
+		Group string            `name:"logGroupName" required:"true"`
+		Key   string            `name:"kmsKeyId"`
+		Tags  map[string]string `name:"tags"`
+		Class string            `name:"logGroupClass" enum:"STANDARD"`
+	}
+	PutRetentionPolicyInput struct {
+		Group string `name:"logGroupName" required:"true"`
+		Days  int    `name:"retentionInDays" required:"true"`
+	}
+	ListTagsForResourceInput struct {
+		ARN string `name:"resourceArn" required:"true"`
+	}
+	ListTagsForResourceOutput struct {
+		Tags map[string]string `name:"tags"`
+	}
+	TagResourceInput struct {
+		ARN  string            `name:"resourceArn" required:"true"`
+		Tags map[string]string `name:"tags" required:"true"`
+	}
+	UntagResourceInput struct {
+		ARN  string   `name:"resourceArn" required:"true"`
+		Keys []string `name:"tagKeys" item:"member" required:"true"`
+	}
+
 	DescribeLogGroupsInput struct {
 		Prefix    string `name:"logGroupNamePrefix"`
+		Pattern   string `name:"logGroupNamePattern"`
 		NextToken string `name:"nextToken"`
 		Limit     *int   `name:"limit"`
 	}
@@ -30,8 +69,11 @@ type (
 		Groups []Group `name:"logGroups" item:"member"`
 	}
 	Group struct {
-		Name string `name:"logGroupName"`
-		ARN  string `name:"arn"`
+		Name      string `name:"logGroupName"`
+		ARN       string `name:"arn"`
+		Class     string `name:"logGroupClass"`
+		Created   int64  `name:"creationTime"`
+		Retention *int   `name:"retentionInDays"`
 	}
 
 	DescribeLogStreamsInput struct {

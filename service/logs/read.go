@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"math"
 	"os"
 	"path/filepath"
@@ -27,6 +26,8 @@ type Reader struct {
 	Dir    string
 	Groups func() []string // returns all log groups
 	ARN    func(group string) string
+	// Details, if set, adds what is stored about a group to its description.
+	Details func(g *Group)
 }
 
 // Actions returns the handlers for Model.
@@ -47,8 +48,12 @@ const (
 func (r *Reader) describeGroups(_ context.Context, in *DescribeLogGroupsInput) (*DescribeLogGroupsOutput, error) {
 	out := &DescribeLogGroupsOutput{}
 	for _, name := range r.Groups() {
-		if strings.HasPrefix(name, in.Prefix) {
-			out.Groups = append(out.Groups, Group{Name: name, ARN: r.ARN(name)})
+		if strings.HasPrefix(name, in.Prefix) && strings.Contains(name, in.Pattern) {
+			g := Group{Name: name, ARN: r.ARN(name), Class: "STANDARD"}
+			if r.Details != nil {
+				r.Details(&g)
+			}
+			out.Groups = append(out.Groups, g)
 		}
 	}
 	return out, nil
@@ -56,20 +61,11 @@ func (r *Reader) describeGroups(_ context.Context, in *DescribeLogGroupsInput) (
 
 // streams returns the files of a group by stream name.
 func (r *Reader) streams(name, identifier string) ([]string, string, error) {
-	name = cmp.Or(name, identifier[strings.LastIndexByte(identifier, ':')+1:])
-	dir := filepath.Join(r.Dir, filepath.Join("/", name)) // must not escape Dir
-	var list []string
-	err := filepath.WalkDir(filepath.Join(dir, "elasticache"), func(path string, d fs.DirEntry, err error) error {
-		if err == nil && d.Type().IsRegular() {
-			list = append(list, path[len(dir)+1:])
-		}
-		return err
-	})
-	if errors.Is(err, fs.ErrNotExist) {
-		if slices.Contains(r.Groups(), name) {
-			return nil, dir, nil
-		}
-		return nil, "", notFound.New("The specified log group does not exist: %s", name)
+	name = cmp.Or(name, NameOf(identifier))
+	dir := GroupDir(r.Dir, name)
+	list, err := streamsIn(dir)
+	if err == nil && len(list) == 0 && !slices.Contains(r.Groups(), name) {
+		return nil, "", NotFound.New("The specified log group does not exist: %s", name)
 	}
 	return list, dir, err
 }
@@ -119,7 +115,7 @@ func (r *Reader) filter(_ context.Context, in *FilterLogEventsInput) (*FilterLog
 	if err != nil {
 		return nil, errToken
 	}
-	given, err := position(count, "")
+	given, err := position(count)
 	if err != nil {
 		return nil, err
 	}
@@ -151,17 +147,17 @@ func (r *Reader) filter(_ context.Context, in *FilterLogEventsInput) (*FilterLog
 	return out, nil
 }
 
-// get reads one stream, from its end by default. A token has a position and a direction.
+// get reads one stream, from its end by default. A token has a direction and an offset in the stream.
 func (r *Reader) get(_ context.Context, in *GetLogEventsInput) (*GetLogEventsOutput, error) {
 	list, dir, err := r.streams(in.Group, in.GroupID)
 	if err != nil {
 		return nil, err
 	}
 	if !slices.Contains(list, in.Stream) {
-		return nil, notFound.New("The specified log stream does not exist: %s", in.Stream)
+		return nil, NotFound.New("The specified log stream does not exist: %s", in.Stream)
 	}
 	limit, forward := limitOf(in.Limit), in.FromHead != nil && *in.FromHead
-	at := math.MaxInt // the end
+	at := int64(math.MaxInt64) // the end
 	if forward {
 		at = 0
 	}
@@ -169,37 +165,34 @@ func (r *Reader) get(_ context.Context, in *GetLogEventsInput) (*GetLogEventsOut
 		if forward = strings.HasPrefix(in.NextToken, "f/"); !forward && !strings.HasPrefix(in.NextToken, "b/") {
 			return nil, errToken
 		}
-		if at, err = position(in.NextToken, in.NextToken[:2]); err != nil {
-			return nil, err
+		if at, err = strconv.ParseInt(in.NextToken[2:], 10, 64); err != nil || at < 0 {
+			return nil, errToken
 		}
-	}
-	first, last := at, at // the positions between which events are wanted
-	if forward {
-		last = at + limit
-	} else {
-		first = 0
 	}
 	var page []Event
-	seen := 0
-	if err := eachEvent(dir, in.Stream, func(e *Event) bool {
-		if seen == last {
+	var offsets []int64 // of the events in page
+	end := int64(0)     // of the last event that has been read
+	if err := scanEvents(dir, in.Stream, func(e *Event, from, to int64) bool {
+		if forward && len(page) == limit || !forward && from >= at {
 			return false
 		}
-		if !within(e, in.Start, in.End) {
-			return true
-		}
-		if seen++; seen > first {
-			page = append(page, *e)
+		if end = to; within(e, in.Start, in.End) && (!forward || from >= at) {
+			page, offsets = append(page, *e), append(offsets, from)
 		}
 		if len(page) == 2*limit { // keep only the last ones: a log may be larger than memory
-			page = page[:copy(page, page[limit:])]
+			page, offsets = page[:copy(page, page[limit:])], offsets[:copy(offsets, offsets[limit:])]
 		}
 		return true
 	}); err != nil {
 		return nil, err
 	}
-	page = page[max(0, len(page)-limit):]
-	return &GetLogEventsOutput{Events: page, Forward: "f/" + strconv.Itoa(seen), Backward: "b/" + strconv.Itoa(seen-len(page))}, nil
+	first, begin := max(0, len(page)-limit), min(at, end)
+	if len(page) > 0 {
+		begin = offsets[first]
+	} else if in.NextToken != "" { // clients stop when they get their token back
+		begin, end = at, at
+	}
+	return &GetLogEventsOutput{Events: page[first:], Forward: fmt.Sprint("f/", end), Backward: fmt.Sprint("b/", begin)}, nil
 }
 
 func limitOf(asked *int) int {
@@ -209,13 +202,13 @@ func limitOf(asked *int) int {
 	return min(*asked, maxEvents)
 }
 
-var errToken = invalid.New("The specified nextToken is invalid.")
+var errToken = Invalid.New("The specified nextToken is invalid.")
 
-func position(token, prefix string) (int, error) {
+func position(token string) (int, error) {
 	if token == "" {
 		return 0, nil
 	}
-	n, err := strconv.ParseInt(strings.TrimPrefix(token, prefix), 10, 32)
+	n, err := strconv.ParseInt(token, 10, 32)
 	if err != nil || n < 0 {
 		return 0, errToken
 	}
@@ -232,7 +225,7 @@ func within(e *Event, start, end int64) bool {
 // pattern reads a filter of words, "several words" and -words that must not be there.
 func pattern(text string) (func(message string) bool, error) {
 	if strings.ContainsAny(text[:min(1, len(text))], "{[%?") {
-		return nil, invalid.New("Filter patterns support only plain terms, not %s", text)
+		return nil, Invalid.New("Filter patterns support only plain terms, not %s", text)
 	}
 	type word struct {
 		text string
@@ -255,12 +248,18 @@ func pattern(text string) (func(message string) bool, error) {
 
 // eachEvent reads a file until f stops it. It skips a partial last line.
 func eachEvent(dir, name string, f func(e *Event) bool) error {
+	return scanEvents(dir, name, func(e *Event, _, _ int64) bool { return f(e) })
+}
+
+// scanEvents is eachEvent with the offsets at which each event begins and ends. They count expired events too.
+func scanEvents(dir, name string, f func(e *Event, from, to int64) bool) error {
 	file, err := os.Open(filepath.Join(dir, filepath.FromSlash(name)))
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	in, at, last := bufio.NewReaderSize(file, longest), int64(0), int64(0)
+	in := bufio.NewReaderSize(file, longest)
+	at, last := readExpired(in), int64(0)
 	for {
 		line, err := in.ReadSlice('\n')
 		if errors.Is(err, io.EOF) {
@@ -271,7 +270,7 @@ func eachEvent(dir, name string, f func(e *Event) bool) error {
 		}
 		message := strings.TrimSuffix(string(line), "\n")
 		last = cmp.Or(momentOf(message), last)
-		if !f(&Event{ID: fmt.Sprintf("%s@%d", name, at), Stream: name, At: last, Came: last, Message: message}) {
+		if !f(&Event{ID: fmt.Sprintf("%s@%d", name, at), Stream: name, At: last, Came: last, Message: message}, at, at+int64(len(line))) {
 			return nil
 		}
 		at += int64(len(line))

@@ -4,6 +4,7 @@ package awscli
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/xml"
 	"errors"
 	"fmt"
@@ -103,7 +104,7 @@ func parseXML(text []byte) (*element, error) {
 func readAnswer(a *api.Action, status int, text []byte) (*answer, error) {
 	root, err := parseXML(text)
 	if status != http.StatusOK {
-		told := root.child("Error")
+		told := cmp.Or(root.child("Error"), root.child("Errors").child("Error")) // the second is EC2's
 		if err != nil || told == nil {
 			return nil, &refusal{a.Name, strconv.Itoa(status), http.StatusText(status)}
 		}
@@ -115,6 +116,8 @@ func readAnswer(a *api.Action, status int, text []byte) (*answer, error) {
 	result := newAnswer()
 	if r := root.child(a.Name + "Result"); r != nil {
 		result.value = result.part(r, a.Out)
+	} else if root.child("requestId") != nil { // EC2 has no element around the result
+		result.value = result.part(root, a.Out)
 	}
 	return result, nil
 }
@@ -123,7 +126,7 @@ func (a *answer) part(e *element, t reflect.Type) map[string]any {
 	object := map[string]any{}
 	var names []string
 	for _, m := range api.MembersOf(t) {
-		c := e.child(m.Name)
+		c := e.child(m.Element)
 		if c == nil {
 			continue
 		}

@@ -9,6 +9,9 @@ import (
 	"github.com/cachesrv/cachesrv/service/api/autoscaling"
 	"github.com/cachesrv/cachesrv/service/api/cloudwatch"
 	"github.com/cachesrv/cachesrv/service/api/sns"
+	"github.com/cachesrv/cachesrv/service/internal/ec2"
+	"github.com/cachesrv/cachesrv/service/internal/sts"
+	"github.com/cachesrv/cachesrv/service/internal/tagging"
 	"github.com/cachesrv/cachesrv/service/logs"
 )
 
@@ -21,7 +24,8 @@ type service struct {
 
 var elasticache = &service{"elasticache", api.ElastiCache, "elasticache"}
 
-var services = []*service{elasticache, {"cloudwatch", cloudwatch.Model, "monitoring"}, {"application-autoscaling", autoscaling.Model, "application-autoscaling"}, {"logs", logs.Model, "logs"}, {"sns", sns.Model, "sns"}}
+var services = []*service{elasticache, {"cloudwatch", cloudwatch.Model, "monitoring"}, {"application-autoscaling", autoscaling.Model, "application-autoscaling"}, {"logs", logs.Model, "logs"}, {"sns", sns.Model, "sns"},
+	{"ec2", ec2.Model, "ec2"}, {"sts", sts.Model, "sts"}, {"resourcegroupstaggingapi", tagging.Model, "tagging"}}
 
 func findService(name string) *service {
 	for _, s := range services {

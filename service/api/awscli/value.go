@@ -167,7 +167,7 @@ func encodePart(form url.Values, prefix, place string, t reflect.Type, value any
 			}
 			continue
 		}
-		if err := encodeMember(form, prefix+m.Name, strings.TrimPrefix(place+"."+m.Name, "input."), m, v); err != nil {
+		if err := encodeMember(form, prefix+m.Parameter, strings.TrimPrefix(place+"."+m.Name, "input."), m, v); err != nil {
 			return err
 		}
 	}
@@ -186,7 +186,7 @@ func encodeMember(form url.Values, name, place string, m api.Member, v any) erro
 		form.Set(name, "")
 	}
 	for i, element := range list {
-		if err := encodeValue(form, fmt.Sprintf("%s.%s.%d", name, m.Item, i+1), fmt.Sprintf("%s[%d]", place, i), m.Type.Elem(), element); err != nil {
+		if err := encodeValue(form, m.ElementName(name, i+1), fmt.Sprintf("%s[%d]", place, i), m.Type.Elem(), element); err != nil {
 			return err
 		}
 	}

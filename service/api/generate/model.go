@@ -18,6 +18,7 @@ type model struct {
 	} `json:"metadata"`
 	Absent     []string           `json:"absent"` // actions without a handler, which need no types
 	Empty      []string           `json:"empty"`  // actions whose lists never have an entry
+	Filled     []string           `json:"filled"` // those of Empty that have entries now; their released output types stay
 	Operations ordered[operation] `json:"operations"`
 	Shapes     ordered[shape]     `json:"shapes"`
 }

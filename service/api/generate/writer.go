@@ -61,7 +61,11 @@ func (w *writer) actions() string {
 			fmt.Fprintf(b, "%sAbsentAction(%q),\n", w.outside(), name)
 			continue
 		}
-		fmt.Fprintf(b, "%sNewAction[%sInput, %sOutput](%q),\n", w.outside(), name, name, name)
+		out := name + "Output"
+		if slices.Contains(w.model.Filled, name) {
+			out = w.model.Operations.at[name].Output.Shape
+		}
+		fmt.Fprintf(b, "%sNewAction[%sInput, %s](%q),\n", w.outside(), name, out, name)
 	}
 	b.WriteString("},\n}\n")
 	return w.file("All actions, with what they take and give.", b)
@@ -94,6 +98,10 @@ func (w *writer) outputs() string {
 			w.own[out] = true
 			fmt.Fprintf(b, "\ntype %sOutput = %s\n", name, out)
 			continue
+		}
+		if slices.Contains(w.model.Filled, name) {
+			w.own[out] = true
+			fmt.Fprintf(b, "\n// Deprecated: %s returns a [%s].", name, out)
 		}
 		w.empty = slices.Contains(w.model.Empty, name)
 		w.structure(b, name+"Output", out)

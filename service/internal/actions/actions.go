@@ -70,6 +70,16 @@ func ElastiCache(s *state.State) api.Table {
 		"DeleteCacheSubnetGroup":    handle(s, deleteCacheSubnetGroup),
 		"DescribeCacheSubnetGroups": handle(s, describeCacheSubnetGroups),
 
+		"DescribeServiceUpdates": handle(s, describeServiceUpdates),
+		"DescribeUpdateActions":  handle(s, describeUpdateActions),
+		"BatchApplyUpdateAction": handle(s, batchApplyUpdateAction),
+		"BatchStopUpdateAction":  handle(s, batchStopUpdateAction),
+
+		"DescribeCosts":                       handle(s, describeCosts),
+		"DescribeReservedCacheNodesOfferings": handle(s, describeReservedCacheNodesOfferings),
+		"PurchaseReservedCacheNodesOffering":  handle(s, purchaseReservedCacheNodesOffering),
+		"DescribeReservedCacheNodes":          handle(s, describeReservedCacheNodes),
+
 		"AddTagsToResource":      handle(s, addTagsToResource),
 		"RemoveTagsFromResource": handle(s, removeTagsFromResource),
 		"ListTagsForResource":    handle(s, listTagsForResource),

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/service/api"
 	"github.com/cachesrv/cachesrv/service/internal/backups"
+	"github.com/cachesrv/cachesrv/service/internal/machine"
 	"github.com/cachesrv/cachesrv/service/internal/parameters"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 	"github.com/cachesrv/cachesrv/service/internal/state"
@@ -219,18 +220,35 @@ func busyCluster(c *records.Cache) error {
 	return api.InvalidCacheClusterStateFault.New("Cache cluster %s must be available, but is %s.", c.ID, c.Status)
 }
 
-func modifyCacheCluster(_ context.Context, s *state.State, in *api.ModifyCacheClusterInput) (_ *api.ModifyCacheClusterOutput, err error) {
+func modifyCacheCluster(_ context.Context, s *state.State, in *api.ModifyCacheClusterInput) (*api.ModifyCacheClusterOutput, error) {
 	if err := rejectUnsupported(map[string]bool{"CacheSecurityGroupNames": len(in.CacheSecurityGroupNames) > 0, "ScaleConfig": in.ScaleConfig != nil,
 		"IpDiscovery other than ipv4": in.IpDiscovery != "" && in.IpDiscovery != "ipv4"}); err != nil {
 		return nil, err
 	}
+	rest := *in
+	plan := planModification(s, false, in.CacheClusterId, in.ApplyImmediately, takeClusterChanges(&rest))
+	whole := withClusterChanges(rest, plan.changes)
+	used := measureUsage(s, false, in.CacheClusterId)
+	var out *api.CacheCluster
+	err := plan.run(s, func(s *state.State) error { return modifyCluster(s, &whole, used) }, func(s *state.State) error {
+		if emptyClusterModification(&rest) {
+			return nil
+		}
+		return modifyCluster(s, &rest, used)
+	}, func(s *state.State, c *records.Cache) { out = renderCluster(s, c, nil) })
+	return &api.ModifyCacheClusterOutput{CacheCluster: out}, err
+}
+
+func emptyClusterModification(in *api.ModifyCacheClusterInput) bool {
+	return reflect.DeepEqual(*in, api.ModifyCacheClusterInput{CacheClusterId: in.CacheClusterId, ApplyImmediately: in.ApplyImmediately})
+}
+
+// modifyCluster applies a request now. s is in a transaction.
+func modifyCluster(s *state.State, in *api.ModifyCacheClusterInput, used map[string]machine.Usage) error {
 	r := modification{nodeType: in.CacheNodeType, version: in.EngineVersion, parameters: in.CacheParameterGroupName, retention: in.SnapshotRetentionLimit, snapshotWindow: in.SnapshotWindow,
 		maintenanceWindow: in.PreferredMaintenanceWindow, minorUpgrades: in.AutoMinorVersionUpgrade, topic: in.NotificationTopicArn, topicStatus: in.NotificationTopicStatus, securityGroups: in.SecurityGroupIds}
-	used := measureUsage(s, false, in.CacheClusterId)
-	s = s.Begin()
-	defer s.End(&err)
 	c, err := s.ChangeCache(false, strings.ToLower(in.CacheClusterId), func(c *records.Cache) error {
-		if reflect.DeepEqual(*in, api.ModifyCacheClusterInput{CacheClusterId: in.CacheClusterId, ApplyImmediately: in.ApplyImmediately}) {
+		if emptyClusterModification(in) {
 			return nothingToModify()
 		}
 		if c.Status != records.StatusAvailable {
@@ -258,16 +276,13 @@ func modifyCacheCluster(_ context.Context, s *state.State, in *api.ModifyCacheCl
 		}
 		return resizeCluster(s, c, value(in.NumCacheNodes, len(c.Shards)-len(in.CacheNodeIdsToRemove)), in.CacheNodeIdsToRemove, zoneRequest{mode: in.AZMode, each: in.NewAvailabilityZones})
 	})
-	if err != nil {
-		return nil, err
+	if err != nil || c != nil {
+		return err
 	}
-	if c == nil {
-		if group, _ := clusterNamed(s, in.CacheClusterId); group != nil {
-			return nil, api.InvalidParameterCombinationException.New("%s is a node of replication group %s: modify the replication group instead", in.CacheClusterId, group.ID)
-		}
-		return nil, clusterNotFound(in.CacheClusterId)
+	if group, _ := clusterNamed(s, in.CacheClusterId); group != nil {
+		return api.InvalidParameterCombinationException.New("%s is a node of replication group %s: modify the replication group instead", in.CacheClusterId, group.ID)
 	}
-	return &api.ModifyCacheClusterOutput{CacheCluster: renderCluster(s, c, nil)}, nil
+	return clusterNotFound(in.CacheClusterId)
 }
 
 // resizeCluster changes the number of nodes of a Memcached cluster.

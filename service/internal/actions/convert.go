@@ -77,6 +77,7 @@ func groupFromCluster(s *state.State, old, g *records.Cache, d *details) (*recor
 		return nil, err
 	}
 	c := old.CopyAs(g.ID)
+	c.Pending = old.Pending
 	c.Group, c.Description, c.Created = true, g.Description, time.Now().UTC()
 	c.AutomaticFailover, c.MultiAZ, c.Topic, c.MinorUpgrades = g.AutomaticFailover, g.MultiAZ, cmp.Or(d.topic, old.Topic), value(d.minorUpgrades, old.MinorUpgrades)
 	if c.Tags, err = tagsOf(d.tags); err != nil {
@@ -99,7 +100,7 @@ func groupFromCluster(s *state.State, old, g *records.Cache, d *details) (*recor
 func addReplicas(s *state.State, c *records.Cache, l *layout) error {
 	sh, replicas, zones := c.Shards[0], l.replicas[0], l.zones[0]
 	if replicas > 0 {
-		if err := checkMemory(s, c.Memory*int64(replicas)); err != nil {
+		if err := checkMemory(s, c, replicas); err != nil {
 			return err
 		}
 	}

@@ -85,7 +85,7 @@ func renderGroup(s *state.State, c *records.Cache) *api.ReplicationGroup {
 		SnapshotRetentionLimit: new(c.SnapshotRetention), SnapshotWindow: c.SnapshotWindow, AutoMinorVersionUpgrade: c.MinorUpgrades,
 		AuthTokenEnabled: new(c.WantsToken()), AuthTokenLastModifiedDate: c.TokenSet, TransitEncryptionEnabled: new(c.TLS), AtRestEncryptionEnabled: new(c.AtRest), KmsKeyId: c.Key,
 		UserGroupIds: c.Users, DataTiering: "disabled", NetworkType: "ipv4", IpDiscovery: "ipv4", LogDeliveryConfigurations: renderLogDelivery(s, c),
-		PendingModifiedValues: &api.ReplicationGroupPendingModifiedValues{},
+		PendingModifiedValues: renderGroupPending(c),
 	}
 	if c.TLS {
 		g.TransitEncryptionMode = c.EncryptionMode()
@@ -138,7 +138,7 @@ func renderCluster(s *state.State, c *records.Cache, n *records.Node) *api.Cache
 	cc := &api.CacheCluster{
 		CacheClusterId: c.ID, CacheNodeType: c.NodeType, Engine: c.Engine, EngineVersion: c.Version, CacheClusterStatus: statusOf(s, c), CacheClusterCreateTime: c.Created,
 		PreferredMaintenanceWindow: c.MaintenanceWindow, CacheParameterGroup: &api.CacheParameterGroupStatus{CacheParameterGroupName: c.Parameters, ParameterApplyStatus: inSync, CacheNodeIdsToReboot: []string{}},
-		CacheSubnetGroupName: c.SubnetGroup, AutoMinorVersionUpgrade: c.MinorUpgrades, PendingModifiedValues: &api.PendingModifiedValues{},
+		CacheSubnetGroupName: c.SubnetGroup, AutoMinorVersionUpgrade: c.MinorUpgrades, PendingModifiedValues: renderClusterPending(c),
 		SnapshotRetentionLimit: new(c.SnapshotRetention), SnapshotWindow: c.SnapshotWindow, AuthTokenEnabled: new(c.WantsToken()), AuthTokenLastModifiedDate: c.TokenSet, CacheSecurityGroups: []api.CacheSecurityGroupMembership{}, SecurityGroups: []api.SecurityGroupMembership{},
 		TransitEncryptionEnabled: new(c.TLS), AtRestEncryptionEnabled: new(c.AtRest), NetworkType: "ipv4", IpDiscovery: "ipv4",
 		LogDeliveryConfigurations: renderLogDelivery(s, c), ReplicationGroupLogDeliveryEnabled: c.Group && len(c.Logs) > 0,

@@ -83,8 +83,8 @@ func scaleShards(s *state.State, c *records.Cache, n int) error {
 }
 
 func scaleNodes(s *state.State, c *records.Cache, n int) error {
-	_, err := modifyCacheCluster(s.Ctx, s, &api.ModifyCacheClusterInput{CacheClusterId: c.ID, NumCacheNodes: &n, CacheNodeIdsToRemove: shardsBeyond(c, n), ApplyImmediately: true})
-	return err
+	in := &api.ModifyCacheClusterInput{CacheClusterId: c.ID, NumCacheNodes: &n, CacheNodeIdsToRemove: shardsBeyond(c, n)}
+	return s.Update(func(s *state.State) error { return modifyCluster(s, in, nil) }) // the action would also apply pending changes
 }
 
 // shardsBeyond returns the IDs of all shards after the first n.

@@ -148,7 +148,7 @@ func addShards(s *state.State, c *records.Cache, l *layout) error {
 	for _, count := range l.replicas {
 		nodes += count
 	}
-	if err := checkMemory(s, c.Memory*int64(nodes)); err != nil {
+	if err := checkMemory(s, c, nodes); err != nil {
 		return err
 	}
 	addresses, err := s.AllocateAddresses(nodes+2, c.Port)

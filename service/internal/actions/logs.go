@@ -1,6 +1,6 @@
 //go:build linux
 
-// The configuration of log delivery, and the actions of CloudWatch Logs.
+// The configuration of log delivery.
 
 package actions
 
@@ -12,10 +12,13 @@ import (
 	"github.com/cachesrv/cachesrv/service/api"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 	"github.com/cachesrv/cachesrv/service/internal/state"
-	"github.com/cachesrv/cachesrv/service/logs"
 )
 
 var logGroup = regexp.MustCompile(`^[A-Za-z0-9_./#-]{1,512}$`)
+
+func validLogGroup(name string) bool {
+	return logGroup.MatchString(name) && !slices.Contains(strings.Split(name, "/"), "..")
+}
 
 // setLogs applies changes to the log delivery configuration of a cache.
 func setLogs(s *state.State, c *records.Cache, wanted []api.LogDeliveryConfigurationRequest) error {
@@ -34,7 +37,7 @@ func setLogs(s *state.State, c *records.Cache, wanted []api.LogDeliveryConfigura
 			if w.DestinationDetails != nil && w.DestinationDetails.CloudWatchLogsDetails != nil {
 				d.Group = w.DestinationDetails.CloudWatchLogsDetails.LogGroup
 			}
-			if !logGroup.MatchString(d.Group) || slices.Contains(strings.Split(d.Group, "/"), "..") {
+			if !validLogGroup(d.Group) {
 				return api.InvalidParameterValueException.New("%q is not a valid log group name", d.Group)
 			}
 		}
@@ -61,21 +64,4 @@ func renderLogDelivery(s *state.State, c *records.Cache) []api.LogDeliveryConfig
 		list = append(list, out)
 	}
 	return list
-}
-
-// Logs returns the supported actions of CloudWatch Logs, which read the delivered logs.
-func Logs(s *state.State) api.Table {
-	r := &logs.Reader{Dir: s.LogDir(""), ARN: func(group string) string {
-		return strings.Join([]string{"arn:aws:logs", s.Options.Region, state.Account, "log-group", group}, ":")
-	}, Groups: func() (list []string) {
-
-		for _, c := range s.Caches() {
-			for _, d := range c.Logs {
-				list = append(list, d.Group)
-			}
-		}
-		slices.Sort(list)
-		return slices.Compact(list)
-	}}
-	return r.Actions()
 }

@@ -46,7 +46,7 @@ func changeMode(c *records.Cache, mode string) error {
 // mode.
 func addTemporaryReplica(s *state.State, c *records.Cache) {
 	sh := c.Shards[0]
-	if !c.Enabling || len(sh.Nodes) != 2 || checkMemory(s, c.Memory) != nil || s.Fleet != nil && s.HostFor(c, sh, "", s.AllocatedMemory()) == "" {
+	if !c.Enabling || len(sh.Nodes) != 2 || checkMemory(s, c, 1) != nil || s.Fleet != nil && s.HostFor(c, sh, "", s.AllocatedMemory()) == "" {
 		return
 	}
 	if addresses, err := s.AllocateAddresses(1, c.Port); err == nil {

@@ -29,38 +29,55 @@ type modification struct {
 	securityGroups                    []string
 }
 
-func modifyReplicationGroup(_ context.Context, s *state.State, in *api.ModifyReplicationGroupInput) (_ *api.ModifyReplicationGroupOutput, err error) {
+func modifyReplicationGroup(_ context.Context, s *state.State, in *api.ModifyReplicationGroupInput) (*api.ModifyReplicationGroupOutput, error) {
 	if err := rejectUnsupported(map[string]bool{"CacheSecurityGroupNames": len(in.CacheSecurityGroupNames) > 0, "IpDiscovery other than ipv4": in.IpDiscovery != "" && in.IpDiscovery != "ipv4"}); err != nil {
 		return nil, err
 	}
-	r := modification{nodeType: in.CacheNodeType, version: in.EngineVersion, parameters: in.CacheParameterGroupName, retention: in.SnapshotRetentionLimit, snapshotWindow: in.SnapshotWindow,
-		maintenanceWindow: in.PreferredMaintenanceWindow, minorUpgrades: in.AutoMinorVersionUpgrade, topic: in.NotificationTopicArn, topicStatus: in.NotificationTopicStatus, securityGroups: in.SecurityGroupIds}
+	rest := *in
+	plan := planModification(s, true, in.ReplicationGroupId, in.ApplyImmediately, takeGroupChanges(&rest))
+	whole := withGroupChanges(rest, plan.changes)
 	used := measureUsage(s, true, in.ReplicationGroupId)
-	if in.ClusterMode == records.ModeEnabled {
+	if whole.ClusterMode == records.ModeEnabled {
 		if err := onlyFirstDatabase(s, in.ReplicationGroupId); err != nil {
 			return nil, err
 		}
 	}
-	s = s.Begin()
-	defer s.End(&err)
+	var out *api.ReplicationGroup
+	err := plan.run(s, func(s *state.State) error { return modifyGroup(s, &whole, used) }, func(s *state.State) error {
+		if emptyGroupModification(&rest) {
+			return nil
+		}
+		return modifyGroup(s, &rest, used)
+	}, func(s *state.State, c *records.Cache) { out = renderGroup(s, c) })
+	return &api.ModifyReplicationGroupOutput{ReplicationGroup: out}, err
+}
+
+// modifyGroup applies a request now. s is in a transaction.
+func modifyGroup(s *state.State, in *api.ModifyReplicationGroupInput, used map[string]machine.Usage) error {
+	r := modification{nodeType: in.CacheNodeType, version: in.EngineVersion, parameters: in.CacheParameterGroupName, retention: in.SnapshotRetentionLimit, snapshotWindow: in.SnapshotWindow,
+		maintenanceWindow: in.PreferredMaintenanceWindow, minorUpgrades: in.AutoMinorVersionUpgrade, topic: in.NotificationTopicArn, topicStatus: in.NotificationTopicStatus, securityGroups: in.SecurityGroupIds}
 	var before bool
 	c, err := changeGroup(s, in.ReplicationGroupId, func(c *records.Cache) error {
 		before = c.AutomaticFailover
 		return applyGroupModification(s, c, in, &r, used)
 	})
 	if err != nil {
-		return nil, err
+		return err
 	}
 	s.FailoverEvent(c, before)
 	if c.Enabling && len(c.Shards[0].Nodes) == 2 {
 		s.Event(c, "No capacity for a third node: %s will temporarily have no replica while cluster mode is enabled", c.ID)
 	}
-	return &api.ModifyReplicationGroupOutput{ReplicationGroup: renderGroup(s, c)}, nil
+	return nil
+}
+
+func emptyGroupModification(in *api.ModifyReplicationGroupInput) bool {
+	return reflect.DeepEqual(*in, api.ModifyReplicationGroupInput{ReplicationGroupId: in.ReplicationGroupId, ApplyImmediately: in.ApplyImmediately})
 }
 
 // applyGroupModification applies a ModifyReplicationGroup request to a record.
 func applyGroupModification(s *state.State, c *records.Cache, in *api.ModifyReplicationGroupInput, r *modification, used map[string]machine.Usage) error {
-	if reflect.DeepEqual(*in, api.ModifyReplicationGroupInput{ReplicationGroupId: in.ReplicationGroupId, ApplyImmediately: in.ApplyImmediately}) {
+	if emptyGroupModification(in) {
 		return nothingToModify()
 	}
 	if c.Status != records.StatusAvailable {
@@ -229,10 +246,11 @@ func applyModification(s *state.State, c *records.Cache, r *modification, used m
 		if err != nil {
 			return err
 		}
-		if err := checkMemory(s, (memory-c.Memory)*int64(c.NodeCount())); err != nil {
+		was := *c
+		c.NodeType, c.Memory = r.nodeType, memory
+		if err := checkMemoryInPlaceOf(s, c, c.NodeCount(), &was); err != nil {
 			return err
 		}
-		c.NodeType, c.Memory = r.nodeType, memory
 	}
 	if err := checkSmallerNodes(s, c, used); err != nil {
 		return err

@@ -19,7 +19,8 @@ import (
 
 const maxRanges = 100 // per name; a cache has up to five names
 
-// allowNetworks replaces the address ranges of a named network. An empty list deletes it.
+// allowNetworks replaces the address ranges of a named network. An empty list deletes it, unless it is a
+// security group that was created through EC2's API.
 func allowNetworks(_ context.Context, s *state.State, in *api.AllowNetworksInput) (_ *api.AllowNetworksOutput, err error) {
 	name, err := nameOf("Name", in.Name, 255)
 	if err != nil {
@@ -28,21 +29,28 @@ func allowNetworks(_ context.Context, s *state.State, in *api.AllowNetworksInput
 	if len(in.Networks) > maxRanges {
 		return nil, api.InvalidParameterValueException.New("A security group can have at most %d networks, not %d", maxRanges, len(in.Networks))
 	}
-	n := &records.Network{Name: name}
+	var ranges []string
 	for _, word := range in.Networks {
 		p, err := config.ParseNetwork(word)
 		if err != nil {
 			return nil, api.InvalidParameterValueException.New("%v", err)
 		}
-		n.Networks = append(n.Networks, rangeOf(p))
+		ranges = append(ranges, rangeOf(p))
 	}
 	s = s.Begin()
 	defer s.End(&err)
 	out := &api.AllowNetworksOutput{}
-	if len(n.Networks) == 0 {
+	n := &records.Network{Name: name}
+	if old := s.Networks().Rows[name]; old != nil {
+		*n = *old
+	}
+	if n.Networks = ranges; len(ranges) == 0 && n.Group.Name == "" {
 		err = removeNetwork(s, name)
 	} else if err = s.Networks().Put(name, n); err == nil {
 		out.AllowedNetworks = append(out.AllowedNetworks, renderNetwork(s, n))
+	}
+	if full := overfullGroup(s); err == nil && full != "" {
+		return nil, api.InvalidParameterValueException.New("Security group %s would admit more than %d networks", full, maxRanges)
 	}
 	return out, err
 }
@@ -62,6 +70,9 @@ func removeNetwork(s *state.State, name string) error {
 	}
 	if users := limitedBy(s, name); len(users) > 0 {
 		return api.InvalidParameterCombinationException.New("Security group %s is in use by %s: assign another security group first", name, strings.Join(users, ", "))
+	}
+	if other := referrerOf(s, name); other != "" {
+		return api.InvalidParameterCombinationException.New("Security group %s is in use by a rule of %s: revoke that rule first", name, other)
 	}
 	return s.Networks().Remove(name)
 }

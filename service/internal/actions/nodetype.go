@@ -69,17 +69,41 @@ func memoryOf(s *state.State, nodeType string) (int64, error) {
 	return size, nil
 }
 
-// checkMemory rejects an allocation that exceeds the unallocated memory of all hosts.
-func checkMemory(s *state.State, more int64) error {
-	given := int64(0)
-	for _, c := range s.Caches() {
-		given += c.Memory * int64(c.NodeCount())
+// checkMemory rejects more nodes like those of c if they exceed the memory of all hosts that is neither allocated nor
+// reserved for other node types.
+func checkMemory(s *state.State, c *records.Cache, more int) error {
+	return checkMemoryInPlaceOf(s, c, more, nil)
+}
+
+// checkMemoryInPlaceOf is checkMemory for nodes that replace as many of the kind that was has, unless was is nil.
+func checkMemoryInPlaceOf(s *state.State, c *records.Cache, count int, was *records.Cache) error {
+	given, running := allocated(s)
+	more, heldBefore := c.Memory*int64(count), reservedMemory(s, running)
+	running[rateOf(c.NodeType, c.Engine)] += count
+	if was != nil {
+		more -= was.Memory * int64(count)
+		running[rateOf(was.NodeType, was.Engine)] -= count
 	}
-	if all := s.TotalMemory(); given+more <= all || all == 0 || more <= 0 {
+	held := reservedMemory(s, running)
+	if all := s.TotalMemory(); given+more+held <= all || all == 0 || more+held <= heldBefore {
 		return nil
 	}
-	return api.InsufficientCacheClusterCapacityFault.New("This machine has %s of memory, of which %s is already allocated to caches, and %s more was requested. "+
-		"Smaller node types can be defined in %s", state.Gib(s.TotalMemory()), state.Gib(given), state.Gib(more), filepath.Join(s.Options.Dir, nodeTypesFile))
+	reserved := ""
+	if held > 0 {
+		reserved = fmt.Sprintf(" and %s is held for reserved nodes", state.Gib(held))
+	}
+	return api.InsufficientCacheClusterCapacityFault.New("This machine has %s of memory, of which %s is already allocated to caches%s, and %s more was requested. "+
+		"Smaller node types can be defined in %s", state.Gib(s.TotalMemory()), state.Gib(given), reserved, state.Gib(more), filepath.Join(s.Options.Dir, nodeTypesFile))
+}
+
+// allocated returns the memory and the number of all nodes.
+func allocated(s *state.State) (memory int64, nodes map[rate]int) {
+	nodes = map[rate]int{}
+	for _, c := range s.Caches() {
+		memory += c.Memory * int64(c.NodeCount())
+		nodes[rateOf(c.NodeType, c.Engine)] += c.NodeCount()
+	}
+	return memory, nodes
 }
 
 // checkMemoryFor is checkMemory for more nodes, in addition to those that have been added to c but not stored yet.
@@ -87,7 +111,7 @@ func checkMemoryFor(s *state.State, c *records.Cache, more int) error {
 	if old := s.TableOf(c.Group).Rows[c.ID]; old != nil {
 		more -= old.NodeCount()
 	}
-	return checkMemory(s, c.Memory*int64(c.NodeCount()+more))
+	return checkMemory(s, c, c.NodeCount()+more)
 }
 
 // otherTypes returns the node types with more and with less memory.

@@ -25,8 +25,8 @@ var update = flag.Bool("update", false, "write docs/service-actions.md")
 // idle lists the parameters without effect as type.member, with the reason.
 var idle = []struct{ member, about string }{
 	{"ModifyReplicationGroupInput.NodeGroupId", "Deprecated in ElastiCache"},
-	{"ModifyReplicationGroupInput.ApplyImmediately", "Changes always apply immediately"},
-	{"ModifyCacheClusterInput.ApplyImmediately", "Changes always apply immediately"},
+	{"ModifyReplicationGroupInput.ApplyImmediately", "Unless the service runs with `--defer-modifications`, changes always apply immediately"},
+	{"ModifyCacheClusterInput.ApplyImmediately", "Unless the service runs with `--defer-modifications`, changes always apply immediately"},
 	{"CreateCacheClusterInput.Tags", "With `ReplicationGroupId`, the node inherits the tags of its group"},
 }
 

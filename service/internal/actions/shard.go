@@ -58,7 +58,7 @@ func appendShards(s *state.State, c *records.Cache, count int, places []api.Resh
 		return api.InvalidParameterCombinationException.New("ReshardingConfiguration lists %d node groups, but %d are being added", len(places), count)
 	}
 	nodes := len(c.Shards[0].Nodes)
-	if err := checkMemory(s, c.Memory*int64(count*nodes)); err != nil {
+	if err := checkMemory(s, c, count*nodes); err != nil {
 		return err
 	}
 	addresses, err := s.AllocateAddresses(count*nodes, c.Port)

@@ -43,7 +43,7 @@ func noSubnetGroupToChange(name string) error {
 func renderSubnetGroup(s *state.State, g *records.SubnetGroup) *api.CacheSubnetGroup {
 	out := &api.CacheSubnetGroup{CacheSubnetGroupName: g.Name, CacheSubnetGroupDescription: g.Description, VpcId: localVPC, ARN: s.ARN("subnetgroup", g.Name), SupportedNetworkTypes: []string{"ipv4"}}
 	for i, id := range g.Subnets {
-		out.Subnets = append(out.Subnets, api.Subnet{SubnetIdentifier: id, SubnetAvailabilityZone: &api.AvailabilityZone{Name: s.Zones()[i%3]}, SupportedNetworkTypes: []string{"ipv4"}})
+		out.Subnets = append(out.Subnets, api.Subnet{SubnetIdentifier: id, SubnetAvailabilityZone: &api.AvailabilityZone{Name: subnetZone(s, id, i)}, SupportedNetworkTypes: []string{"ipv4"}})
 	}
 	return out
 }

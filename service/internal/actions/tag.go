@@ -107,6 +107,11 @@ func findTags(s *state.State, arn string) (tags map[string]string, put func(map[
 			return nil, func(map[string]string) error { return noSubnetGroupToChange(id) }, nil
 		}
 		return nil, nil, subnetGroupNotFound(id)
+	case reservationKind:
+		if r := s.Reservations().Rows[id]; r != nil {
+			return r.Tags, func(tags map[string]string) error { return retag(s.Reservations(), id, tags) }, nil
+		}
+		return nil, nil, reservationNotFound(id)
 	case "user":
 		if r := s.Users().Rows[id]; r != nil {
 			return r.Tags, func(tags map[string]string) error { return retag(s.Users(), id, tags) }, nil

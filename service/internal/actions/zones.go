@@ -19,12 +19,12 @@ const (
 	multipleZones = "Multiple" // the zone of a cluster that spans several
 )
 
-// checkZones rejects zones that have no host.
+// checkZones rejects zones that have no host. A single host counts as being in every zone of every region.
 func checkZones(s *state.State, zones ...string) error {
 	known := s.Zones()
 	for _, z := range zones {
 		letter, here := strings.CutPrefix(z, s.Options.Region)
-		here = here && len(letter) == 1 || s.Fleet != nil && z == s.OwnZone() // a single host counts as being in every zone
+		here = here && len(letter) == 1 || records.IsZoneName(z) || s.Fleet != nil && z == s.OwnZone()
 		if z != "" && !slices.Contains(known, z) && (s.MultiHost() || !here) {
 			return api.InvalidParameterValueException.New("%s is not a valid availability zone. Valid zones: %s.", z, strings.Join(slices.Compact(slices.Clone(known)), ", "))
 		}

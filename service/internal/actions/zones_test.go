@@ -59,7 +59,8 @@ func TestZonesOfMemcached(t *testing.T) {
 		{four, 1, zoneRequest{mode: crossZones}, "InvalidParameterCombination"},
 		{four, 1, zoneRequest{all: b, each: []string{b}}, "InvalidParameterCombination"},
 		{four, 1, zoneRequest{all: "us-east-1d"}, "InvalidParameterValue"},
-		{one, 1, zoneRequest{all: "us-west-1a"}, "InvalidParameterValue"},
+		{one, 1, zoneRequest{all: "us-west-1"}, "InvalidParameterValue"},
+		{four, 1, zoneRequest{all: "us-west-1a"}, "InvalidParameterValue"},
 	} {
 		s, _ := statetest.WithHosts(t, test.hosts)
 		got, err := placed(s, &records.Cache{ID: "items", CacheSpec: records.CacheSpec{Engine: records.EngineMemcached}}, test.count, test.ask)

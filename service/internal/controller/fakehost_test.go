@@ -42,6 +42,7 @@ type world struct {
 	servers     map[string]*fakeServer // by node; the last one, whether it runs or not
 	lost        map[string]bool        // by host
 	acked       int                    // the offset of the last acknowledged write
+	installed   int                    // counts the installations of a binary
 	launchError error
 	launches    []time.Time
 	steps       int  // the commits and host operations of controllers so far
@@ -171,9 +172,13 @@ type fakeHost struct {
 
 func (h *fakeHost) StagingDir(node string) string { return filepath.Join(h.w.dir, "host"+h.id, node) }
 func (h *fakeHost) Deliver(string) error          { return nil }
-func (h *fakeHost) Outdated(*machine.Server) bool { return false }
 func (h *fakeHost) CloseEndpoints([]string)       {}
 func (h *fakeHost) Quarantine(node string) error  { return h.Remove(node) }
+
+func (h *fakeHost) Outdated(p *machine.Server) (is bool) {
+	h.w.locked(func() { is = p.Handle.(*fakeServer).binary != h.w.installed })
+	return is
+}
 
 func (h *fakeHost) Nodes() (ids []string, _ error) {
 	h.w.locked(func() {
@@ -228,7 +233,7 @@ func (h *fakeHost) Launch(node string, args ...string) (*machine.Server, error) 
 		return nil, err
 	}
 	p := &fakeServer{w: w, node: node, host: h.id, address: settings["bind"], memcached: settings["engine"] == records.EngineMemcached,
-		cluster: settings["cluster-enabled"] == "yes", loads: 1, sockets: map[string]bool{}, ended: make(chan struct{})}
+		cluster: settings["cluster-enabled"] == "yes", loads: 1, binary: w.installed, sockets: map[string]bool{}, ended: make(chan struct{})}
 	if old := w.servers[node]; old != nil && old.host == h.id {
 		if p.cluster {
 			p.clusterState, p.follows = old.clusterState, old.follows
@@ -298,6 +303,7 @@ type fakeServer struct {
 	clusterState
 	follows       string // the address of its primary; "" if it is one
 	offset, loads int
+	binary        int // world.installed when it started
 	sockets       map[string]bool
 	ended         chan struct{}
 	kill          sync.Once

@@ -1,34 +1,69 @@
 //go:build linux
 
-// In its maintenance window, a cache is upgraded to the installed binary.
+// Service updates: a cache is upgraded to the installed binary in its maintenance window, or when the operator applies
+// the update.
 
 package controller
 
 import (
+	"reflect"
+	"slices"
 	"time"
 
 	"github.com/cachesrv/cachesrv/service/internal/records"
+	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// outdated reports whether a server runs another binary than the installed one.
-func (ctl *controller) outdated(m *member) bool {
-	return m.process != nil && m.machine.Outdated(m.process)
+// outdatedNodes returns the nodes whose servers run another binary than the installed one.
+func (ctl *controller) outdatedNodes(c *records.Cache) (ids []string) {
+	for _, sh := range c.Shards {
+		for _, n := range sh.Nodes {
+			if m := ctl.members[n.ID]; m.process != nil && m.machine.Outdated(m.process) {
+				ids = append(ids, n.ID)
+			}
+		}
+	}
+	return ids
+}
+
+// trackUpdate records the progress of the cache's update, and reports whether the next step is due. The status is
+// decided in a transaction, because the API may apply or stop the update at any time.
+func (ctl *controller) trackUpdate(c *records.Cache, outdated []string) (due bool) {
+	update := ctl.s.UpdateFor(c, outdated)
+	if update == nil {
+		return false
+	}
+	if action := update.ActionOf(c); action != nil && reflect.DeepEqual(*action, action.Next(c, outdated, time.Now().UTC())) {
+		return action.Status == records.UpdateInProgress
+	}
+	if update.Name == "" {
+		update.Version = ctl.s.InstalledVersion()
+	}
+	committed := ctl.update(func(s *state.State, _ *records.Cache) error {
+		status, err := s.AdvanceUpdate(c, outdated, update.Version)
+		due = status == records.UpdateInProgress
+		return err
+	})
+	return committed && due
 }
 
 // upgrade takes the next step of a rolling upgrade: the replicas restart, one of them is promoted in a switchover, and
 // the former primary restarts last. No write is lost. A shard without a replica is briefly unavailable.
 func (ctl *controller) upgrade(c *records.Cache) {
-	if c.Status != records.StatusAvailable || !records.DuringWeekly(c.MaintenanceWindow, time.Now().UTC()) {
+	if c.Status != records.StatusAvailable {
+		return
+	}
+	outdated := ctl.outdatedNodes(c)
+	if !ctl.trackUpdate(c, outdated) {
 		return
 	}
 	for _, sh := range c.Shards {
-		primary := ctl.members[sh.Primary]
 		var candidate *records.Node
 		for _, n := range sh.Nodes {
 			if n.ID == sh.Primary {
 				continue
 			}
-			if ctl.outdated(ctl.members[n.ID]) {
+			if slices.Contains(outdated, n.ID) {
 				ctl.restartForUpgrade(c, n.ID)
 				return
 			}
@@ -37,14 +72,14 @@ func (ctl *controller) upgrade(c *records.Cache) {
 			}
 		}
 		switch {
-		case !ctl.outdated(primary):
+		case !slices.Contains(outdated, sh.Primary):
 		case candidate != nil:
 			ctl.s.Event(c, "%s is upgrading to the installed version: promoting %s", c.Title(), candidate.ID)
 			ctl.change(func(c *records.Cache) {
 				c.Switchover, c.Status = &records.Switchover{Shard: sh.ID, Node: candidate.ID}, records.StatusModifying
 			})
 			return
-		case len(sh.Nodes) > 1: // the replicas are down, and may return before the window ends
+		case len(sh.Nodes) > 1: // the replicas are down, and may return
 		case c.Kind().Persistent: // otherwise a restart would lose the data
 			ctl.restartForUpgrade(c, sh.Primary)
 			return

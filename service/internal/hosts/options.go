@@ -94,8 +94,8 @@ func resolveOptions(o *state.Options, at HostOptions) (HostOptions, error) {
 			at.Zone = o.Region + "a"
 		}
 	}
-	if !strings.HasPrefix(at.Zone, o.Region) {
-		return at, fmt.Errorf("%s is not an availability zone of %s; example: %sa", at.Zone, o.Region, o.Region)
+	if !strings.HasPrefix(at.Zone, o.Region) && !records.IsZoneName(at.Zone) {
+		return at, fmt.Errorf("%s is not an availability zone; example: %sa", at.Zone, o.Region)
 	}
 	if _, err := netip.ParseAddrPort(at.Address); err != nil {
 		return at, fmt.Errorf("%q is not an address at which other hosts can reach this one; examples: 10.0.0.1, 10.0.0.1:%d", at.Address, DefaultHostPort)

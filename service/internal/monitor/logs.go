@@ -27,6 +27,7 @@ const (
 	slowLog = "slow-log"
 
 	logPeriod      = 2 * time.Second
+	expiryPeriod   = time.Hour
 	slowLogBatch   = "128"
 	engineLogBatch = 1 << 20 // bytes
 )
@@ -35,9 +36,13 @@ const (
 func DeliverLogs(s *state.State) {
 	tick := time.NewTicker(logPeriod)
 	defer tick.Stop()
+	expiry := time.NewTicker(expiryPeriod)
+	defer expiry.Stop()
 	for {
 		select {
 		case <-tick.C:
+		case <-expiry.C:
+			expireLogs(s)
 		case <-s.Ctx.Done():
 			return
 		}
@@ -54,6 +59,18 @@ func DeliverLogs(s *state.State) {
 			}
 		}
 		s.Observed.SetLogErrors(failed)
+	}
+}
+
+// expireLogs applies the retention of log groups. It runs in the goroutine that appends to their files.
+func expireLogs(s *state.State) {
+	for _, g := range s.LogGroups().All() {
+		if g.Retention == 0 {
+			continue
+		}
+		if err := logs.Expire(logs.GroupDir(s.LogDir(""), g.Name), time.Now().AddDate(0, 0, -g.Retention)); err != nil {
+			s.Log.Warn("cannot remove expired log events", "group", g.Name, "error", err)
+		}
 	}
 }
 

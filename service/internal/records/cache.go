@@ -108,6 +108,7 @@ type Operations struct {
 	FailoverTest  string           `json:"Tested,omitempty"`  // the primary that TestFailover is to kill
 	Migration     *MigrationSource `json:",omitempty"`        // the external server that the primary replicates from
 	Switchover    *Switchover      `json:"Wish,omitempty"`
+	Pending       *Pending         `json:",omitempty"` // waits for the maintenance window; cleared by the action that applies it
 }
 
 // CacheStatus is the observed state and the progress of operations. The controller writes it. An API action only

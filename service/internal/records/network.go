@@ -12,10 +12,40 @@ import (
 	"github.com/cachesrv/cachesrv/config"
 )
 
-// Network is a named list of address ranges.
+// Network is a named list of address ranges. As a security group, it admits those on all ports, and what its rules add.
 type Network struct {
 	Name     string
 	Networks []string // as 10.1.0.0/16, or single addresses
+
+	Group SecurityGroup     `json:",omitzero"`  // set if it was created through EC2's API
+	Rules []Rule            `json:",omitempty"` // added through EC2's API
+	Tags  map[string]string `json:",omitempty"`
+}
+
+// SecurityGroup has the attributes of CreateSecurityGroup.
+type SecurityGroup struct{ Name, Description, VPC string }
+
+// The protocols of rules that can match a cache's clients.
+const (
+	AllProtocols = "-1"
+	TCP          = "tcp"
+)
+
+// Rule is a rule of a security group. It has either a CIDR block or a group as its peer.
+type Rule struct {
+	ID          string
+	Egress      bool `json:",omitempty"` // stored, but not enforced
+	Protocol    string
+	From, To    int               // ports; -1 with AllProtocols
+	CIDR        string            `json:",omitempty"`
+	Group       string            `json:",omitempty"` // stands for the Networks of that group, not for its rules
+	Description string            `json:",omitempty"`
+	Tags        map[string]string `json:",omitempty"`
+}
+
+// opens reports whether the rule admits its peer to a TCP port.
+func (r *Rule) opens(port int) bool {
+	return !r.Egress && (r.Protocol == AllProtocols || r.Protocol == TCP && r.From <= port && port <= r.To)
 }
 
 // NetworkRules has the records that decide who may connect to a cache.
@@ -41,12 +71,22 @@ func (a NetworkRules) LimitsOf(c *Cache) (list []*Network) {
 
 // AllowFrom returns the setting allow-from for a cache, including its own nodes. "" allows all clients.
 func (a NetworkRules) AllowFrom(c *Cache) string {
-	var list []string
-	for _, n := range a.LimitsOf(c) {
-		list = append(list, n.Networks...)
-	}
-	if len(list) == 0 {
+	limits := a.LimitsOf(c)
+	if len(limits) == 0 {
 		return ""
+	}
+	var list []string
+	for _, n := range limits {
+		list = append(list, n.Networks...)
+		for _, r := range n.Rules {
+			switch peer := a.Networks[r.Group]; {
+			case !r.opens(c.Port):
+			case r.CIDR != "":
+				list = append(list, r.CIDR)
+			case peer != nil:
+				list = append(list, peer.Networks...)
+			}
+		}
 	}
 	for _, sh := range c.Shards {
 		for _, n := range sh.Nodes {

@@ -11,7 +11,7 @@ import (
 
 func TestAllowFrom(t *testing.T) {
 	a := NetworkRules{
-		map[string]*Network{"office": {"office", []string{"10.1.0.0/16", "192.0.2.7"}}, "shop": {"shop", []string{"10.2.0.0/16", "192.0.2.7"}}},
+		map[string]*Network{"office": {Name: "office", Networks: []string{"10.1.0.0/16", "192.0.2.7"}}, "shop": {Name: "shop", Networks: []string{"10.2.0.0/16", "192.0.2.7"}}},
 		map[string]*SubnetGroup{"inside": {Name: "inside", Subnets: []string{"Shop", "unnamed"}}, "anywhere": {Name: "anywhere", Subnets: []string{"unnamed"}}},
 	}
 	nodes := []*Shard{{Nodes: []*Node{{Address: "127.10.0.4"}, {Address: "127.10.0.3"}}}}

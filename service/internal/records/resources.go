@@ -5,6 +5,10 @@
 package records
 
 import (
+	"crypto/sha256"
+	"fmt"
+	"path"
+	"regexp"
 	"time"
 
 	"github.com/cachesrv/cachesrv/service/subscriber"
@@ -50,11 +54,30 @@ type Host struct {
 	Dir     string // the service's directory there
 }
 
+var zoneName = regexp.MustCompile(`^[a-z]{2,4}(-[a-z]+){1,3}-[0-9]{1,2}(-[a-z0-9]+){0,4}[a-z]$`)
+
+// IsZoneName reports whether a name has the form of a zone of any region, such as eu-west-1a or us-west-2-lax-1a.
+func IsZoneName(name string) bool { return zoneName.MatchString(name) }
+
 // LogDelivery is the delivery configuration of one log.
 type LogDelivery struct {
 	Log   string // slow-log or engine-log
 	Group string // the CloudWatch log group, which is a directory under logs
 	JSON  bool
+}
+
+// LogGroup has the settings of a log group. A group that a cache delivers to exists without a record, too.
+type LogGroup struct {
+	Name      string
+	Created   time.Time
+	Retention int               `json:",omitempty"` // days; 0 keeps events forever
+	Tags      map[string]string `json:",omitempty"`
+}
+
+// LogGroupID returns the ID of a log group's record. Names are too long for file names, and contain slashes. Those that
+// share a directory, such as shop and /shop, have the same ID.
+func LogGroupID(name string) string {
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(path.Join("/", name))))
 }
 
 // ParameterGroup is a custom parameter group. Default groups are immutable and not stored.

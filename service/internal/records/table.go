@@ -24,6 +24,9 @@ const (
 	tableAddresses    = "addresses"
 	tableTopics       = "topics"
 	tableScaling      = "scaling"
+	tableLogGroups    = "loggroups"
+	tableUpdates      = "updates"
+	tableReservations = "reservations"
 	TableHosts        = "machines"
 	TableFiles        = "files"
 )
@@ -44,6 +47,9 @@ type tables struct {
 	released        map[string]*ReleasedAddresses
 	topics          map[string]*Topic
 	targets         map[string]*ScalableTarget
+	logGroups       map[string]*LogGroup
+	updates         map[string]*ServiceUpdate
+	reservations    map[string]*Reservation
 	hosts           map[string]*Host
 	files           map[string]*string
 
@@ -63,6 +69,9 @@ func loadTables(from Backend, multiHost bool) (*tables, error) {
 	err = loadTable(from, tableAddresses, &t.released, err)
 	err = loadTable(from, tableTopics, &t.topics, err)
 	err = loadTable(from, tableScaling, &t.targets, err)
+	err = loadTable(from, tableLogGroups, &t.logGroups, err)
+	err = loadTable(from, tableUpdates, &t.updates, err)
+	err = loadTable(from, tableReservations, &t.reservations, err)
 	if multiHost {
 		err = loadTable(from, TableHosts, &t.hosts, err)
 		err = loadTable(from, TableFiles, &t.files, err)
@@ -148,6 +157,21 @@ func (v View) Topics() Table[Topic] {
 // Targets are the scalable targets of auto scaling.
 func (v View) Targets() Table[ScalableTarget] {
 	return newTable(v, tableScaling, func(t *tables) *map[string]*ScalableTarget { return &t.targets })
+}
+
+// LogGroups are the log groups that have been created explicitly, by LogGroupID.
+func (v View) LogGroups() Table[LogGroup] {
+	return newTable(v, tableLogGroups, func(t *tables) *map[string]*LogGroup { return &t.logGroups })
+}
+
+// Updates are the recent service updates. Their names sort by age.
+func (v View) Updates() Table[ServiceUpdate] {
+	return newTable(v, tableUpdates, func(t *tables) *map[string]*ServiceUpdate { return &t.updates })
+}
+
+// Reservations are the reserved nodes, including those whose term has ended.
+func (v View) Reservations() Table[Reservation] {
+	return newTable(v, tableReservations, func(t *tables) *map[string]*Reservation { return &t.reservations })
 }
 
 // Hosts is empty in a single-host service.

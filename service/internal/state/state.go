@@ -36,7 +36,8 @@ type Options struct {
 	Buckets   backup.Account
 	Log       hclog.Logger
 
-	ReplaceAfter time.Duration
+	ReplaceAfter       time.Duration
+	DeferModifications bool
 }
 
 // State is open until Close. Begin and Pin return copies that differ only in their view of the records, so all
