@@ -381,3 +381,51 @@ func FuzzLoadIndex(f *testing.F) {
 		}
 	})
 }
+
+func TestSearchYields(t *testing.T) {
+	even := func(label uint64) bool { return label%2 == 0 }
+	for name, q := range map[string]Query{
+		"graph": {K: 5, EF: 20}, "scan": {K: 5, Exact: true}, "filter": {K: 5, EF: 20, Filter: even}, "effort": {K: 5, EF: 20, Filter: even, Effort: 150},
+	} {
+		s := newSource(Options{Dim: 4, M: 4, Metric: Cosine, EFConstruction: 16}, 1)
+		x, v, past := filled(t, s, 200), s.vector(), time.Now().Add(-time.Hour)
+		q.Deadline = past
+
+		// The graph grows and moves while the search has yielded.
+		q.Yield = func() (*Graph, time.Time) {
+			for i := 0; i < 40 && x.Len() < 320; i++ {
+				put(t, x, x.Len(), s.vector())
+			}
+			moved, _ := x.g.Clone()
+			x.g.FreeStep(MaxLen)
+			x.g = moved
+			return &x.g, past
+		}
+		hits, err := x.Search(v, q, nil)
+		if err != nil || len(hits) != q.K || x.Len() == 200 {
+			t.Fatalf("%s: %d hits of %d vectors, %v", name, len(hits), x.Len(), err)
+		}
+		for _, h := range hits {
+			if d, _ := x.Distance(v, h.Label); d != h.Distance {
+				t.Errorf("%s: %v has the distance %g", name, h, d)
+			}
+		}
+
+		gone := false
+		q.Yield = func() (*Graph, time.Time) {
+			gone = true
+			return nil, past
+		}
+		if q.Filter != nil {
+			q.Filter = func(uint64) bool {
+				if gone {
+					t.Errorf("%s: an abandoned search read a label", name)
+				}
+				return true
+			}
+		}
+		if hits, err := x.Search(v, q, nil); len(hits) > 0 || !errors.Is(err, ErrTimeout) {
+			t.Errorf("%s: an abandoned search returned %v, %v", name, hits, err)
+		}
+	}
+}

@@ -21,6 +21,10 @@ type Query struct {
 	Effort   int
 	Epsilon  float32   // Range follows links up to (1+Epsilon) times the radius
 	Deadline time.Time // zero: none
+	// Yield, if set, is called when the deadline of a Search has passed, and may release the owner's lock meanwhile. It
+	// returns the graph to continue in, and the next deadline. That graph must have the same vectors in the same slots,
+	// and may have more. With nil, the search returns ErrTimeout and no hits, and does not read the old graph again.
+	Yield func() (*Graph, time.Time)
 }
 
 // Hit is one result of a search.
@@ -47,7 +51,8 @@ func (g *Graph) Search(v Vector, q Query, hits []Hit) ([]Hit, error) {
 	}
 	w := g.worker()
 	defer w.release()
-	w.deadline = q.Deadline
+	w.limit(&q)
+	w.yield = q.Yield
 	ef := max(q.EF, k)
 	limited := q.Filter != nil && q.Effort > 0 && q.Effort < g.n
 	var found []candidate
@@ -77,7 +82,7 @@ func (g *Graph) scans(ef int) bool { return ef > maxBeam || ef*scanFactor >= g.n
 func (g *Graph) Range(v Vector, radius float32, q Query, hits []Hit) ([]Hit, error) {
 	w := g.worker()
 	defer w.release()
-	w.deadline = q.Deadline
+	w.limit(&q)
 	ef := max(q.EF, rangeEF)
 	if q.Exact || g.options.M == 0 || g.scans(ef) {
 		return w.appendHits(hits, w.scan(v, g.n, radius, q.Filter))
@@ -92,6 +97,9 @@ func (g *Graph) Range(v Vector, radius float32, q Query, hits []Hit) ([]Hit, err
 }
 
 func (w *worker) appendHits(hits []Hit, found []candidate) ([]Hit, error) {
+	if w.abandoned {
+		return hits, ErrTimeout
+	}
 	for _, c := range found {
 		hits = append(hits, Hit{w.Label(c.slot()), c.distance()})
 	}
@@ -152,6 +160,9 @@ func (w *worker) searchFiltered(v Vector, start candidate, ef int, filter func(u
 	w.clearMarks()
 	w.marks[start.slot()] = w.epoch
 	w.frontier, w.nearest = w.frontier[:0], w.nearest[:0]
+	if w.abandoned {
+		return nil
+	}
 	consider := func(c candidate) {
 		if w.nearest.admits(c, ef) {
 			w.frontier.push(^c)

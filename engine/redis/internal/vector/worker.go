@@ -17,9 +17,12 @@ type worker struct {
 	n      int
 	kernel simd.Kernel
 
-	deadline time.Time
-	ticks    int
-	timedOut bool
+	deadline  time.Time
+	yield     func() (*Graph, time.Time)
+	ticks     int
+	tickMask  int // the clock is read when these bits of ticks are 0
+	timedOut  bool
+	abandoned bool // yield has returned no graph, so the records may have been freed
 
 	marks []uint8 // by slot; a node is marked if its byte equals epoch
 	epoch uint8
@@ -39,8 +42,16 @@ var workers = sync.Pool{New: func() any { return new(worker) }}
 func (g *Graph) worker() *worker {
 	w := workers.Get().(*worker)
 	w.records, w.n, w.kernel = g.records, g.n, g.options.kernel()
-	w.deadline, w.ticks, w.timedOut = time.Time{}, 0, false
+	w.deadline, w.yield, w.ticks, w.timedOut, w.abandoned = time.Time{}, nil, 0, false, false
 	return w
+}
+
+// limit adopts the deadline of a query. A filter may be slow, so the clock is then read for every batch of distances.
+func (w *worker) limit(q *Query) {
+	w.deadline, w.tickMask = q.Deadline, 15
+	if q.Filter != nil {
+		w.tickMask = 0
+	}
 }
 
 func (w *worker) release() { workers.Put(w) }
@@ -48,26 +59,38 @@ func (w *worker) release() { workers.Put(w) }
 func (o Options) kernel() simd.Kernel {
 	switch {
 	case o.Type == Q8:
-		return simd.Best.DotInt8
+		return simd.Best().DotInt8
 	case o.Type == Binary:
 		return simd.Hamming
 	case o.Type == Float16 && o.Metric == L2:
-		return simd.Best.L2Float16
+		return simd.Best().L2Float16
 	case o.Type == Float16:
-		return simd.Best.DotFloat16
+		return simd.Best().DotFloat16
 	case o.Metric == L2:
-		return simd.Best.L2Float32
+		return simd.Best().L2Float32
 	}
-	return simd.Best.DotFloat32
+	return simd.Best().DotFloat32
 }
 
-// expired is called once per batch of distances, and reads the clock for every 16th.
+// expired is called once per batch of distances. It may yield, so no address in the graph is valid across it.
 func (w *worker) expired() bool {
-	if w.ticks%16 == 0 && !w.timedOut && !w.deadline.IsZero() {
-		w.timedOut = time.Now().After(w.deadline)
+	if w.ticks&w.tickMask == 0 && !w.timedOut && !w.deadline.IsZero() && time.Until(w.deadline) < 0 {
+		w.timedOut = w.yield == nil || !w.resume(w.yield())
 	}
 	w.ticks++
 	return w.timedOut
+}
+
+// resume continues a search in the graph that Query.Yield has returned.
+func (w *worker) resume(g *Graph, deadline time.Time) bool {
+	if w.abandoned = g == nil; w.abandoned {
+		return false
+	}
+	w.records, w.n, w.deadline = g.records, g.n, deadline
+	if len(w.marks) < w.n {
+		w.marks = append(w.marks, make([]uint8, w.n+w.n/4-len(w.marks))...)
+	}
+	return true
 }
 
 func (w *worker) clearMarks() {

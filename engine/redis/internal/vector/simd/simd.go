@@ -5,7 +5,10 @@
 // and the result is (l0+l1)+(l2+l3). Fused multiply-add is not used, since portable code cannot reproduce it cheaply.
 package simd
 
-import "slices"
+import (
+	"slices"
+	"sync"
+)
 
 //go:generate go run -C gen . -out ../kernels_amd64.s -stubs ../kernels_amd64.go -pkg simd
 
@@ -21,8 +24,9 @@ type Kernels struct {
 	DotFloat32, L2Float32, DotFloat16, L2Float16, DotInt8 Kernel
 }
 
-// Best is the fastest implementation for this CPU.
-var Best = available()[0]
+// Best returns the fastest implementation for this CPU that passes the self-check. The check runs at first use, since
+// no test machine has every instruction set, and a wrong kernel would silently corrupt graphs.
+var Best = sync.OnceValue(func() *Kernels { return firstCorrect(available()) })
 
 // available lists the implementations that this CPU can run, fastest first.
 func available() []Kernels { return slices.Concat(accelerated(), []Kernels{portable}) }

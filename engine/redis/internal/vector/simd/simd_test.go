@@ -122,3 +122,24 @@ func BenchmarkKernels768(b *testing.B) {
 		}
 	}
 }
+
+func TestSelfCheckRejectsWrongKernels(t *testing.T) {
+	if got, want := Best().Name, available()[0].Name; got != want {
+		t.Errorf("the self-check chose %s instead of %s", got, want)
+	}
+	for i := range cases {
+		broken := portable
+		broken.Name = "broken"
+		kernel := []*Kernel{&broken.DotFloat32, &broken.L2Float32, &broken.DotFloat16, &broken.L2Float16, &broken.DotInt8}[i]
+		correct, block := *kernel, 64*cases[i].element
+		*kernel = func(query *byte, vectors **byte, count, size int, out *float32) {
+			if size > block {
+				size -= size % block // drops the tail after the main loop
+			}
+			correct(query, vectors, count, size, out)
+		}
+		if firstCorrect([]Kernels{broken, portable}).Name != portable.Name {
+			t.Errorf("a wrong %s was chosen", cases[i].name)
+		}
+	}
+}
