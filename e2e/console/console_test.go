@@ -68,6 +68,7 @@ func testRedis(b *browser) {
 		{"rpush", "queue", "first", "second"}, {"sadd", "tags", "red"}, {"zadd", "board", "17", "ann"}, {"xadd", "events", "1-1", "kind", "login"}, {"client", "setname", "the-test"},
 		{"json.set", "doc", "$", `{"name":` + strconv.Quote(evil) + `}`}, {"json.set", "bulk", "$", `{"blob":"` + strings.Repeat("x", 600<<10) + `"}`},
 		{"armset", "seats", "7", evil, "18446744073709551614", "last"},
+		{"vadd", "songs", "values", "2", "1", "0", evil, "setattr", `{"year":1999}`},
 		{"bf.add", "seen", "a"}, {"topk.reserve", "trending", "3"}, {"topk.incrby", "trending", evil, "42"}, {"tdigest.create", "latency"}, {"tdigest.add", "latency", "12.5", "80"},
 	} {
 		if r := c.Do(words...); r.IsError() {
@@ -94,6 +95,7 @@ func testRedis(b *browser) {
 		"user:1:cart": {"apples", "3", evil}, "page:" + evil: {evil}, "bin:\x00\xff\"'": {`\x00\x01`}, "queue": {"first", "second"}, "tags": {"red"}, "board": {"ann", "17"}, "events": {"1-1", "kind: login"}, "nosuch": {"There is no such key"},
 		"doc": {"object", `"name": ` + strconv.Quote(evil)}, "bulk": {`$["blob"]`, "string", "Only the first part"},
 		"seats": {"array", evil, "18446744073709551614", "last"},
+		"songs": {"Vector set", "int8", evil, "1999"},
 		"seen":  {"Bloom filter", "Number of items inserted"}, "trending": {"Top-K", evil, "42"}, "latency": {"t-digest", "0.999", "12.5"},
 	} {
 		b.open(at + "key?key=" + url.QueryEscape(key))

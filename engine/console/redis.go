@@ -204,6 +204,9 @@ func (s *redisServer) read(db int, key string) (item, error) {
 	if it.Type == jsonType {
 		return s.readJSON(it)
 	}
+	if it.Type == vectorSetType {
+		return s.readVectorSet(key, it)
+	}
 	if view, ok := sketchViews[it.Type]; ok {
 		return s.readSketch(key, it, view)
 	}

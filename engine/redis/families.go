@@ -27,6 +27,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/strs"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/tdigest"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/topk"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/vsets"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/zsets"
 )
 
@@ -51,6 +52,7 @@ func families() []command.Family {
 		topk.Family(),
 		tdigest.Family(),
 		arrays.Family(),
+		vsets.Family(),
 	}
 }
 

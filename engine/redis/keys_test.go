@@ -39,6 +39,7 @@ var peeks = []string{"exists", "ttl", "pttl", "expiretime", "pexpiretime", "type
 var typical = map[string]string{
 	"zmpop": "1 key min", "zrevrange": "key 0 -1", "zrangebylex": "key - +", "zrevrangebylex": "key + -", "zlexcount": "key - +", "zremrangebylex": "key - +",
 	"setbit": "key 7 1", "bf.reserve": "key 0.01 100",
+	"vadd": "key values 1 1 abc", "vrange": "key - +",
 	"hsetex": "key fields 1 abc 1",
 	"argrep": "key - + match abc", "arop": "key 0 9 sum", "arlastitems": "key 1",
 	"xread": "streams key 0", "xreadgroup": "group abc abc streams key >", "xtrim": "key maxlen 0", "xdelex": "key ids 1 1-1", "xackdel": "key abc ids 1 1-1",

@@ -39,7 +39,7 @@ func TestRedisReplaysRecordedCommands(t *testing.T) {
 	original, _ := startOriginal(t)
 	r, slotted := newRig(t, core.Options{}), clusterRig(t)
 	for name, line := range changes {
-		if module := strings.Contains(name, ".") || strings.HasPrefix(name, "ar"); !module && !timedFields[name] { // that server has no modules or arrays
+		if module := strings.Contains(name, ".") || strings.HasPrefix(name, "ar") || name[0] == 'v'; !module && !timedFields[name] { // that server has no modules or arrays
 			r.replaysAtOriginal(original, line)
 		}
 	}

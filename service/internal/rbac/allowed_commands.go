@@ -83,6 +83,8 @@ var clientCommands = strings.Fields(`
 	tdigest.quantile tdigest.rank tdigest.reset tdigest.revrank tdigest.trimmed_mean topk.add topk.count topk.incrby
 	topk.info topk.list topk.query topk.reserve
 
+	vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim
+
 	discard exec multi unwatch watch
 `)
 

@@ -27,6 +27,7 @@ const (
 	featureNack
 	featureValkey9
 	featureJSON
+	featureVectorSets
 	featureArrays
 	featureBloom // adding to a filter of either format
 	featureRedisBloom
@@ -36,7 +37,7 @@ const (
 	allFeatures = featureSketches<<1 - 1
 
 	// moduleFeatures depend on a module or a data type, which the handshake of Redis and Valkey does not reveal.
-	moduleFeatures = featureJSON | featureArrays | featureBloom | featureRedisBloom | featureValkeyBloom | featureSketches
+	moduleFeatures = featureJSON | featureVectorSets | featureArrays | featureBloom | featureRedisBloom | featureValkeyBloom | featureSketches
 )
 
 // needs names the oldest servers that have one feature.
@@ -58,6 +59,8 @@ func (f features) needs() string {
 		return "Redis 8.8 with repl-rdb-channel on"
 	case featureJSON:
 		return "a JSON module or a current cachesrv"
+	case featureVectorSets:
+		return "Redis 8 with vector sets or a current cachesrv"
 	case featureBloom:
 		return "a Bloom filter module or a current cachesrv"
 	case featureArrays:

@@ -174,6 +174,8 @@ func CommandFeature(name []byte) features {
 		return featureRedisBloom
 	case "BF.LOAD":
 		return featureValkeyBloom
+	case "VADD", "VREM", "VSETATTR":
+		return featureVectorSets
 	}
 	switch prefix, _, _ := bytes.Cut(name, []byte(".")); string(prefix) {
 	case "JSON":
@@ -197,6 +199,8 @@ func moduleFeature(name string) features {
 		return featureRedisBloom
 	case "bloomfltr":
 		return featureValkeyBloom
+	case "vectorset":
+		return featureVectorSets
 	case "MBbloomCF", "CMSk-TYPE", "TopK-TYPE", "TDIS-TYPE":
 		return featureSketches
 	}

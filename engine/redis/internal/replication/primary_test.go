@@ -36,6 +36,7 @@ func TestStreamFilterFindsWhatAReplicaLacks(t *testing.T) {
 		{[]string{"xadd", "k", "MAXLEN", "~", "5", "LIMIT", "9", "idmpauto", "p", "1-1", "f", "v"}, featureProducers},
 		{[]string{"XTRIM", "k", "MINID", "=", "1-1", "DELREF"}, featureRedis8},
 		{[]string{"json.numincrby", "k", "$", "1"}, featureJSON},
+		{[]string{"vadd", "k", "VALUES", "1", "1", "a"}, featureVectorSets},
 		{[]string{"bf.add", "k", "a"}, featureBloom},
 		{[]string{"TDIGEST.CDF", "k", "0"}, featureSketches},
 		{[]string{"XNACK", "k", "g", "FAIL", "IDS", "1", "1-1"}, featureNack},

@@ -22,6 +22,7 @@ type Client struct {
 	Now      atomic.Int64 // Unix time in ms
 
 	t       testing.TB
+	server  *redis.Engine
 	session engine.Session
 	worker  *engine.Worker
 }
@@ -42,8 +43,16 @@ func New(t testing.TB) *Client {
 		t.Fatal(err)
 	}
 	t.Cleanup(e.Close)
-	c.session, c.worker = e.Open(&engine.Conn{ID: 1}), &engine.Worker{Tx: c.Store.NewTx()}
+	c.server, c.session, c.worker = e, e.Open(&engine.Conn{ID: 1}), &engine.Worker{Tx: c.Store.NewTx()}
 	return c
+}
+
+// Second returns another client of the same engine, which reports to t. The clock stays that of c.
+func (c *Client) Second(t testing.TB) *Client {
+	return &Client{
+		Store: c.Store, Settings: c.Settings, t: t,
+		server: c.server, session: c.server.Open(&engine.Conn{ID: 2}), worker: &engine.Worker{Tx: c.Store.NewTx()},
+	}
 }
 
 // Do runs one command, which must not block, and returns its reply as it would be sent.
