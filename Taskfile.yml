@@ -293,6 +293,11 @@ tasks:
     deps: [build]
     cmds: ['{{.BIN}} bench churn --spawn memcached,/usr/bin/memcached']
 
+  bench:vectors:
+    desc: Measure the build cost, memory, recall and search throughput of a vector set
+    deps: [build]
+    cmds: ['{{.BIN}} bench vectors --spawn redis']
+
   bench:restart:
     desc: Measure startup from a snapshot and from an append-only file of a million keys
     deps: [build]

@@ -60,6 +60,11 @@ func (k *control) ask(request string) (answer, error) {
 	if err := k.send(request); err != nil {
 		return answer{}, err
 	}
+	return k.receive()
+}
+
+// receive reads one reply.
+func (k *control) receive() (answer, error) {
 	var r reply
 	for {
 		if _, err := k.in.Peek(1); err != nil {

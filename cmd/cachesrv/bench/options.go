@@ -54,6 +54,7 @@ type options struct {
 	limit   string
 	clients int
 	settle  time.Duration
+	vectors vectorOptions
 
 	// output
 	json  string
