@@ -5,7 +5,9 @@ package config
 import (
 	"errors"
 	"math"
+	"net"
 	"net/netip"
+	"strconv"
 	"strings"
 )
 
@@ -37,6 +39,7 @@ func clusterRows() []Row {
 		works("cluster-announce-client-ipv6", Text("IPv6 address", ipv6), "", "Address announced to IPv6 clients, if it differs from the one that other nodes use; as in Valkey."),
 		works("cluster-announce-client-port", Int(0, 65535), "0", "Port announced to clients, if it differs from the one that other nodes use; as in Valkey."),
 		works("cluster-announce-client-tls-port", Int(0, 65535), "0", "TLS port announced to clients, if it differs from the one that other nodes use; as in Valkey."),
+		works("cluster-endpoint-map", Text("address=endpoint", endpointMap), "", "Endpoints announced to clients in place of node addresses, as space-separated `ip:port=host:port` entries. Clients that are logged in as `masteruser` get the nodes' own addresses. `cachesrv service` sets it for `--advertise` and `--domain`."),
 		works("cluster-preferred-endpoint-type", Enum("ip", "hostname", "unknown-endpoint"), "ip", "Endpoint used in redirections: the node's IP address, its hostname, or only its port, so that clients reuse the host they connected to."),
 		works("cluster-slot-stats-enabled", Bool(), "no", "Collect per-slot usage statistics for `CLUSTER SLOT-STATS`."),
 		moot("cluster-link-sendbuf-limit", Mem(0, i64), "0", "Redis's limit on the send buffer of a cluster link. This server buffers very little on these links."),
@@ -65,6 +68,20 @@ func hostName(name string) error {
 	for _, c := range []byte(name) {
 		if c != '-' && c != '.' && (c < '0' || c > '9') && (c|0x20 < 'a' || c|0x20 > 'z') {
 			return errors.New("Hostnames may only contain alphanumeric characters, hyphens or dots")
+		}
+	}
+	return nil
+}
+
+func endpointMap(list string) error {
+	for word := range strings.FieldsSeq(list) {
+		own, endpoint, _ := strings.Cut(word, "=")
+		_, noAddress := netip.ParseAddrPort(own)
+		_, notIP := netip.ParseAddrPort(endpoint)
+		host, port, _ := net.SplitHostPort(endpoint)
+		number, noPort := strconv.ParseUint(port, 10, 16)
+		if noAddress != nil || noPort != nil || number == 0 || notIP != nil && (host == "" || hostName(host) != nil) {
+			return errors.New("argument must be a list of ip:port=host:port")
 		}
 	}
 	return nil

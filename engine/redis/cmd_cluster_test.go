@@ -100,6 +100,29 @@ func TestSingleShard(t *testing.T) {
 	c.want("-"+clusternode.ErrNoCluster.Error()+"\r\n", "cluster", "slots")
 }
 
+func TestEndpointMap(t *testing.T) {
+	r := clusterRig(t)
+	there := &cluster.Shard{ID: "there", Group: &group.State{Primary: "far", Members: []group.Member{{ID: "far", Host: "127.10.0.2", Port: 6379}}}}
+	there.Slots.Add(0, core.SlotCount-1)
+	here := &cluster.Shard{ID: "here", Group: &group.State{Primary: "node", Members: []group.Member{{ID: "node"}}}}
+	r.e.cluster.Routes.Store(clusternode.NewRoutes(&cluster.State{Shards: []*cluster.Shard{there, here}}, "node", true))
+	c := r.client()
+	for _, bad := range []string{"x", "a:1=b:1", "127.10.0.2:6379=b", "127.10.0.2:6379=b:0", "127.10.0.2:6379=:1", "127.10.0.2:6379=b,c:1"} {
+		if err := r.set.Set("cluster-endpoint-map", bad); err == nil {
+			t.Errorf("%q is accepted", bad)
+		}
+	}
+	c.want("+OK\r\n", "config", "set", "cluster-endpoint-map", "127.10.0.2:6379=far.example:20001 127.10.0.3:6379=[2001:db8::1]:20002")
+	c.want("-MOVED 15495 far.example:20001\r\n", "get", "a")
+	for subcommand, want := range map[string]string{"slots": bulk("far.example") + ":20001\r\n", "nodes": "far far.example:20001@", "shards": ":20001\r\n" + bulk("ip") + bulk("far.example")} {
+		if got := c.do("cluster", subcommand); !strings.Contains(got, want) || strings.Contains(got, "127.10") {
+			t.Errorf("%s: %q", subcommand, got)
+		}
+	}
+	c.want("+OK\r\n", "config", "set", "masteruser", "default")
+	c.want("-MOVED 15495 127.10.0.2:6379\r\n", "get", "a")
+}
+
 // Clients are redirected to a node's address for their kind of client; other nodes use the node's own address.
 func TestClientsHaveTheirOwnAddresses(t *testing.T) {
 	r := clusterRig(t)

@@ -132,6 +132,7 @@ func (c *client) Redact(arg int)                   { c.redact(arg) }
 func (c *client) Exclusive(f func()) error         { return c.alone(f) }
 func (c *client) CountChanges(n int64)             { c.st.dirty.Add(n) }
 func (c *client) FollowsRedirects() bool           { return c.redirects }
+func (c *client) UserName() string                 { return c.public.user.Load().Name }
 func (c *client) StopReading()                     { c.stopped = true }
 func (c *client) Mute()                            { c.replyOff = true }
 func (c *client) Muted() bool                      { return c.replyOff }

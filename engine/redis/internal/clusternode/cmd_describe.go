@@ -228,10 +228,10 @@ func (c Request) shardNode(r *Routes, sh *cluster.Shard, m *group.Member) {
 	host, _ := c.endpoint(m)
 	fields := []any{"id", m.ID}
 	if m.Port != m.TLSPort {
-		fields = append(fields, "port", cmp.Or(m.Clients.Port, m.Port))
+		fields = append(fields, "port", cmp.Or(c.clientEndpoint(m).Port, m.Port))
 	}
 	if m.TLSPort != 0 {
-		fields = append(fields, "tls-port", cmp.Or(m.Clients.TLSPort, m.TLSPort))
+		fields = append(fields, "tls-port", cmp.Or(c.clientEndpoint(m).TLSPort, m.TLSPort))
 	}
 	fields = append(fields, "ip", c.hostOf(m), "endpoint", host)
 	if m.Hostname != "" {

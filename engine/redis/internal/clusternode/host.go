@@ -55,6 +55,8 @@ type Client interface {
 	CountChanges(n int64)
 	// FollowsRedirects reports CLIENT CAPA redirect.
 	FollowsRedirects() bool
+	// UserName returns the ACL user that the client is logged in as.
+	UserName() string
 	// Mute suppresses all further replies.
 	Mute()
 	Muted() bool

@@ -47,6 +47,8 @@ type Node struct {
 	Standalone atomic.Bool            // not in cluster mode, but answers cluster clients as if it were
 	Routes     atomic.Pointer[Routes] // never nil in cluster mode
 
+	endpointMap atomic.Pointer[map[hostPort]hostPort] // immutable; never nil after Init
+
 	takingOver atomic.Bool // the node is alone, and replicates an external server that it will replace
 	recovering atomic.Bool // see recoverQuorum
 	left       atomic.Pointer[departure]
@@ -131,6 +133,8 @@ func (a Agreement) MarshalJSON() ([]byte, error) { return json.Marshal(a.State) 
 
 // followSettings applies the settings and subscribes to their changes.
 func (n *Node) followSettings() {
+	n.followEndpointMap(n.settings.Get("cluster-endpoint-map"))
+	n.settings.OnChange("cluster-endpoint-map", n.followEndpointMap)
 	if !n.On {
 		n.followNodes(n.settings.Get("cluster-nodes"))
 		n.settings.OnChange("cluster-nodes", n.followNodes)

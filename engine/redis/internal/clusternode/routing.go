@@ -137,18 +137,18 @@ func (c Request) endpoint(m *group.Member) (host string, port int) {
 func (c Request) hostOf(m *group.Member) string {
 	if c.Conn != nil {
 		if at, ok := c.Conn.Remote().(*net.TCPAddr); ok && at.IP.To4() == nil {
-			return cmp.Or(m.Clients.IPv6, m.Host)
+			return cmp.Or(c.clientEndpoint(m).IPv6, m.Host)
 		}
 	}
-	return cmp.Or(m.Clients.IPv4, m.Host)
+	return cmp.Or(c.clientEndpoint(m).IPv4, m.Host)
 }
 
 // portOf returns a node's TLS or plaintext port, matching this client's connection.
 func (c Request) portOf(m *group.Member) int {
 	if c.Conn != nil && c.Conn.TLS() && m.TLSPort != 0 {
-		return cmp.Or(m.Clients.TLSPort, m.TLSPort)
+		return cmp.Or(c.clientEndpoint(m).TLSPort, m.TLSPort)
 	}
-	return cmp.Or(m.Clients.Port, m.Port)
+	return cmp.Or(c.clientEndpoint(m).Port, m.Port)
 }
 
 // slotOf returns the common slot of the keys of a request or transaction, or -1 if there are no keys. many reports more

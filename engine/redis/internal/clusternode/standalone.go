@@ -85,6 +85,9 @@ func (n *Node) RedirectWrite(c Request, cmd *command.Row) error {
 		return nil
 	}
 	if walk := cmd.WalkKeys(c.Args); walk.Next() {
+		if to, is := c.mapped(host, port); is {
+			host, port = to.host, to.port
+		}
 		return command.Redirection("MOVED " + strconv.Itoa(core.Slot(c.Args[walk.Arg])) + " " + host + ":" + strconv.Itoa(port))
 	}
 	return nil
@@ -92,7 +95,9 @@ func (n *Node) RedirectWrite(c Request, cmd *command.Row) error {
 
 func (n *Node) lists(at *net.TCPAddr) bool {
 	for word := range strings.FieldsSeq(n.settings.Get("cluster-nodes")) {
-		if m := n.listed(word); m.Port == at.Port && m.Host == at.IP.String() {
+		// Only the port of a mapped endpoint is compared, because its host may be a name or a translated address.
+		m := n.listed(word)
+		if m.Port == at.Port && m.Host == at.IP.String() || (*n.endpointMap.Load())[hostPort{m.Host, m.Port}].port == at.Port {
 			return true
 		}
 	}
