@@ -3,6 +3,8 @@
 package main
 
 import (
+	"crypto/tls"
+	"errors"
 	"net"
 	"os"
 	"slices"
@@ -12,6 +14,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/certs"
 	"github.com/cachesrv/cachesrv/engine/monitoring"
 )
 
@@ -48,13 +51,43 @@ func openMonitoring(s *config.Settings, server *engine.Server, personality engin
 		m.Close()
 		return nil, &listenError{"tcp", s.Get(setting), setting, s.Source(setting), err}
 	}
+	secure, err := httpTLS(s, log)
+	if err != nil {
+		m.Close()
+		return nil, err
+	}
 	for _, a := range list {
-		if err := m.Listen(a.network, a.hostPort); err != nil && (!a.optional || !missingHere(err)) {
+		if err := m.ListenTLS(a.network, a.hostPort, secure); err != nil && (!a.optional || !missingHere(err)) {
 			m.Close()
 			return nil, &listenError{"tcp", a.hostPort, "http-port", s.Source("http-port"), err}
 		}
 	}
 	return m, nil
+}
+
+// httpTLS returns the TLS configuration of http-port, or nil for plain HTTP.
+func httpTLS(s *config.Settings, log hclog.Logger) (secure *tls.Config, err error) {
+	setting := "http-tls-cert-file"
+	if cert, key := s.Get(setting), s.Get("http-tls-key-file"); cert != "" {
+		secure, err = reloadingTLS(cert, key, log)
+	} else if key != "" {
+		setting, err = "http-tls-key-file", errors.New("it needs http-tls-cert-file")
+	}
+	if err != nil {
+		return nil, &config.Error{Where: s.Source(setting), Setting: setting, Err: err}
+	}
+	return secure, nil
+}
+
+// reloadingTLS returns a server configuration that follows changes of the certificate's files.
+func reloadingTLS(cert, key string, log hclog.Logger) (*tls.Config, error) {
+	keeper := certs.NewKeeper(log.Named("https"))
+	commit, err := keeper.Prepare(certs.Files{Cert: absolutePath(cert), Key: absolutePath(key)})
+	if err != nil {
+		return nil, err
+	}
+	commit()
+	return &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return keeper.Config(), nil }}, nil
 }
 
 // aboutServer returns the OpenTelemetry resource attributes that identify this server.

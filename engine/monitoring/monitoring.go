@@ -3,6 +3,7 @@ package monitoring
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"io"
 	"net"
@@ -94,14 +95,21 @@ func New(s Subject, log hclog.Logger) *Server {
 }
 
 // Listen answers on one more TCP address until Close.
-func (s *Server) Listen(network, address string) error {
+func (s *Server) Listen(network, address string) error { return s.ListenTLS(network, address, nil) }
+
+// ListenTLS is like Listen, and serves HTTPS unless secure is nil.
+func (s *Server) ListenTLS(network, address string, secure *tls.Config) error {
 	l, err := net.Listen(network, address)
 	if err != nil {
 		return err
 	}
-	s.log.Info("Metrics and health over HTTP", "address", l.Addr().String())
+	protocol := "HTTP"
+	if l = netutil.LimitListener(l, connections); secure != nil {
+		l, protocol = tls.NewListener(l, secure), "HTTPS"
+	}
+	s.log.Info("Metrics and health over "+protocol, "address", l.Addr().String())
 	engine.Go("monitoring", s.log, func() {
-		if err := s.http.Serve(netutil.LimitListener(l, connections)); !errors.Is(err, http.ErrServerClosed) {
+		if err := s.http.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 			s.log.Error("the HTTP listener for metrics and health stopped", "address", l.Addr().String(), "error", err)
 		}
 	})
