@@ -36,7 +36,12 @@ type Hosts struct {
 // OpenHosts joins or founds a multi-host service. Each time this host becomes the Raft leader, it opens a Service and
 // calls serve for the handler of the API.
 func OpenHosts(o Options, at HostOptions, serve func(*Service) http.Handler) (h *Hosts, err error) {
-	member, err := hosts.Open(state.Options(o), hosts.HostOptions(at), func(local *machine.Local, fleet state.Fleet) (hosts.Leader, error) {
+	normal, err := state.Options(o).Normalize()
+	if err != nil {
+		return nil, err
+	}
+	o = Options(normal)
+	member, err := hosts.Open(normal, hosts.HostOptions(at), func(local *machine.Local, fleet state.Fleet) (hosts.Leader, error) {
 		s, err := start(o, local, fleet)
 		if err != nil {
 			return nil, err

@@ -23,9 +23,11 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/ec2"
 	"github.com/cachesrv/cachesrv/service/internal/machine"
 	"github.com/cachesrv/cachesrv/service/internal/monitor"
+	"github.com/cachesrv/cachesrv/service/internal/records"
 	"github.com/cachesrv/cachesrv/service/internal/state"
 	"github.com/cachesrv/cachesrv/service/internal/sts"
 	"github.com/cachesrv/cachesrv/service/internal/tagging"
+	"github.com/cachesrv/cachesrv/service/internal/zone"
 	"github.com/cachesrv/cachesrv/service/metrics"
 )
 
@@ -40,10 +42,19 @@ type Options struct {
 	Buckets   backup.Account // the S3-compatible store; there is none without an Endpoint
 	Log       hclog.Logger
 
+	Advertise        string // the name or address at which every endpoint is served on a port of its own
+	Ports            string // the range of those ports; empty for DefaultPorts
+	Domain           string // the DNS zone in which endpoints have names
+	DNS              string // the listen address for that zone
+	IssueCertificate bool   // this host uses TLSConfig, so the CA must exist
+
 	ReplaceAfter time.Duration // how long a host may be unreachable before its nodes are rebuilt elsewhere
 	// DeferModifications makes changes without ApplyImmediately wait for the cache's maintenance window.
 	DeferModifications bool
 }
+
+// DefaultPorts is the default of Options.Ports.
+const DefaultPorts = state.DefaultPorts
 
 // SigningPath is the URL path of the certificate with which subscribers verify messages.
 const SigningPath = state.SigningPath
@@ -54,10 +65,16 @@ type Service struct {
 	manager *controller.Manager
 	lock    io.Closer // of the directory; nil if Hosts holds it
 	audit   *audit.Log
+	zone    *zone.Server // nil without a domain, or if Hosts serves it
 }
 
 // Open loads the records and adopts the running nodes. Only one service may use a directory.
 func Open(o Options) (*Service, error) {
+	normal, err := state.Options(o).Normalize()
+	if err != nil {
+		return nil, err
+	}
+	o = Options(normal)
 	if err := os.MkdirAll(o.Dir, 0o700); err != nil {
 		return nil, err
 	}
@@ -65,12 +82,23 @@ func Open(o Options) (*Service, error) {
 	if err != nil {
 		return nil, err
 	}
+	var names *zone.Server
+	if o.Domain != "" {
+		if names, err = zone.Listen(o.DNS, o.Domain, func() bool { return true }, o.Log); err != nil {
+			lock.Close()
+			return nil, err
+		}
+	}
 	s, err := start(o, machine.NewLocal(o.Dir, o.Program, o.Log), nil)
 	if err != nil {
+		names.Close()
 		lock.Close()
 		return nil, err
 	}
-	s.lock = lock
+	if s.lock, s.zone = lock, names; names != nil {
+		self := map[string]*records.Host{"": {Advertise: o.Advertise}}
+		s.state.Start("DNS zone", func() { s.state.Follow(func() { names.Update("", self, s.state.Caches()) }) })
+	}
 	return s, nil
 }
 
@@ -80,7 +108,9 @@ func start(o Options, local *machine.Local, fleet state.Fleet) (*Service, error)
 	if err != nil {
 		return nil, err
 	}
+	_ = s.PublishEndpoints() // before the first request; WatchEndpoints retries and logs a failure
 	manager := controller.StartManager(s)
+	s.Start("endpoints", s.WatchEndpoints)
 	backups.Resume(s)
 	s.Start("snapshot schedule", func() { backups.RunSchedule(s) })
 	s.Start("metrics", func() { monitor.CollectMetrics(s, actions.NewScaler(s).Scale) })
@@ -93,6 +123,7 @@ func start(o Options, local *machine.Local, fleet state.Fleet) (*Service, error)
 
 // Close stops the service and waits for its goroutines. The nodes keep running.
 func (s *Service) Close() {
+	s.zone.Close()
 	s.state.Close()
 	if s.lock != nil {
 		s.lock.Close()
@@ -120,6 +151,11 @@ func (s *Service) Audit(e api.AuditEntry) { s.audit.Append(e) }
 // AddRelatedAPIs adds the supported actions of EC2, STS and the tagging API to a server, and returns it.
 func (s *Service) AddRelatedAPIs(to *api.Server) *api.Server {
 	return to.Add(ec2.Model, actions.EC2(s.state)).Add(sts.Model, actions.STS()).Add(tagging.Model, actions.Tagging(s.state))
+}
+
+// Unreachable returns a warning if a remote caller cannot reach some of the endpoints, and otherwise "".
+func (s *Service) Unreachable(endpoints []api.Endpoint) string {
+	return s.state.LoopbackWarning(endpoints)
 }
 
 // Latest returns the most recent key metrics of each cache.

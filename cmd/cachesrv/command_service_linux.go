@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"net/http"
 	"os"
 	"os/signal"
@@ -32,7 +31,8 @@ import (
 func serviceCommand() *cobra.Command {
 	var o service.Options
 	var at service.HostOptions
-	var listen string
+	var listen apiFlags
+	var stopCaches bool
 	var buckets accountFlags
 	c := &cobra.Command{
 		Use:   "service",
@@ -43,6 +43,7 @@ The service creates and manages replicated caches. Point ElastiCache tools and S
 aws --endpoint-url http://127.0.0.1:4566; cachesrv aws uses it by default. Caches are separate processes: they keep running when the service
 stops, and it adopts them again when it starts.`,
 		Example: `  cachesrv service --dir=/var/lib/cachesrv
+  cachesrv service --advertise=cache1.example             # other machines can use the caches
   cachesrv service --host=10.0.0.1                        # other hosts can join
   cachesrv service --join=10.0.0.1 --zone=us-east-1b      # join from another host
   cachesrv service stop --dir=/var/lib/cachesrv`,
@@ -55,11 +56,19 @@ stops, and it adopts them again when it starts.`,
 					return err
 				}
 			}
-			return runService(o, at, listen)
+			if err := runService(o, at, listen); err != nil || !stopCaches {
+				return err
+			}
+			return stopServiceCaches(o.Dir)
 		},
 	}
 	flags := c.Flags()
-	flags.StringVar(&listen, "listen", "127.0.0.1:4566", "listen address of the API")
+	listen.add(flags)
+	flags.StringVar(&o.Advertise, "advertise", "", "name or address at which other machines reach this one; every endpoint gets a port of its own, on all interfaces")
+	flags.StringVar(&o.Ports, "advertise-ports", service.DefaultPorts, "range of ports for --advertise")
+	flags.StringVar(&o.Domain, "domain", "", "DNS zone in which endpoints get names, such as cache.example")
+	flags.StringVar(&o.DNS, "dns-listen", ":4553", "listen address of the DNS server for --domain")
+	flags.BoolVar(&stopCaches, "stop-caches", false, "shut down the caches cleanly when the service stops, as is needed in a container")
 	flags.StringVar(&o.Region, "region", "us-east-1", "region used in resource names and availability zones")
 	flags.StringVar(&o.Addresses, "addresses", "127.10.0.0/16", "range of local addresses from which cache endpoints are allocated")
 	flags.StringVar(&o.Dir, "dir", "/var/lib/cachesrv/service", "data directory of the service and all its caches")
@@ -73,21 +82,23 @@ stops, and it adopts them again when it starts.`,
 		Use:   "stop",
 		Short: "Shut down all caches cleanly after the service has stopped; its next start restarts them",
 		Args:  noArguments,
-		RunE: func(*cobra.Command, []string) error {
-			dir, err := filepath.Abs(o.Dir)
-			if err != nil {
-				return err
-			}
-			ended, err := service.StopCaches(dir, serviceLog())
-			if err == nil {
-				fmt.Printf("%d servers stopped\n", ended)
-			}
-			return err
-		},
+		RunE:  func(*cobra.Command, []string) error { return stopServiceCaches(o.Dir) },
 	}
 	stop.Flags().StringVar(&o.Dir, "dir", "/var/lib/cachesrv/service", "data directory of the service")
-	c.AddCommand(stop, serviceAllowCommand(), serviceHostsCommand(), serviceCostsCommand(), serviceRecoverCommand())
+	c.AddCommand(stop, serviceAllowCommand(), serviceHostsCommand(), serviceCostsCommand(), serviceRecoverCommand(), serviceCACommand(), serviceCertificateCommand())
 	return c
+}
+
+func stopServiceCaches(dir string) error {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return err
+	}
+	ended, err := service.StopCaches(dir, serviceLog())
+	if err == nil {
+		fmt.Printf("%d servers stopped\n", ended)
+	}
+	return err
 }
 
 func serviceLog() hclog.Logger {
@@ -95,7 +106,7 @@ func serviceLog() hclog.Logger {
 }
 
 // runService serves the API until a signal comes.
-func runService(o service.Options, at service.HostOptions, listen string) error {
+func runService(o service.Options, at service.HostOptions, listen apiFlags) error {
 	var err error
 	if o.Dir, err = filepath.Abs(o.Dir); err != nil {
 		return err
@@ -104,23 +115,35 @@ func runService(o service.Options, at service.HostOptions, listen string) error 
 		return err
 	}
 	o.Memory = cgroup.Available(os.DirFS("/"))
-	l, err := net.Listen("tcp", listen)
+	o.IssueCertificate = listen.https != "" && listen.cert == ""
+	listeners, err := listen.open(o)
 	if err != nil {
-		return fmt.Errorf("cannot serve the API: %w", err)
+		return err
 	}
+	for _, l := range listeners {
+		defer l.Close()
+	}
+	l := listeners[0]
 	o.URL = "http://" + l.Addr().String()
 	routes, end, err := openService(o, at)
 	if err != nil {
-		l.Close()
 		return err
 	}
 	defer awaitEnd(end, time.Minute, o.Log)
-	h := &http.Server{Handler: routes, ReadHeaderTimeout: 10 * time.Second}
-	served := make(chan error, 1)
-	engine.Go("API", o.Log, func() { served <- h.Serve(l) })
-	o.Log.Info("ready: the API is served", "address", "http://"+l.Addr().String(), "console", "http://"+l.Addr().String()+console.Base+"/", "dir", o.Dir)
+	h := &http.Server{Handler: routes, ReadHeaderTimeout: 10 * time.Second, ErrorLog: o.Log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Warn})}
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM)
+	served := make(chan error, len(listeners))
+	for _, l := range listeners {
+		engine.Go("API", o.Log, func() { served <- h.Serve(l) })
+	}
+	for _, secure := range listeners[1:] {
+		o.Log.Info("the API and the console are served over HTTPS", "address", secure.Addr().String())
+	}
+	o.Log.Info("ready: the API is served", "address", "http://"+l.Addr().String(), "console", "http://"+l.Addr().String()+console.Base+"/", "dir", o.Dir)
+	if socket := os.Getenv(notifySocket); socket != "" {
+		(&supervisor{socket: socket, log: o.Log}).ready()
+	}
 	select {
 	case err = <-served:
 	case <-signals:
@@ -163,7 +186,7 @@ func openService(o service.Options, at service.HostOptions) (routes http.Handler
 	maps.Copy(keys, full)
 	maps.Copy(keys, readOnly)
 	serve := func(s *service.Service) http.Handler {
-		access := api.Options{Keys: full, ReadOnlyKeys: readOnly, Audit: s.Audit, Log: o.Log}
+		access := api.Options{Keys: full, ReadOnlyKeys: readOnly, Audit: s.Audit, Unreachable: s.Unreachable, Log: o.Log}
 		routes, answers := http.NewServeMux(), api.NewServer(s.Actions(), access).
 			Add(cloudwatch.Model, s.MetricActions()).Add(autoscaling.Model, s.ScalingActions()).Add(sns.Model, s.TopicActions()).Add(logs.Model, s.LogActions())
 		s.AddRelatedAPIs(answers)

@@ -211,7 +211,8 @@ func clusterNamed(s *state.State, id string) (*records.Cache, *records.Node) {
 }
 
 func renderEndpoint(c *records.Cache, address string) *api.Endpoint {
-	return &api.Endpoint{Address: address, Port: c.Port}
+	host, port := c.EndpointOf(address)
+	return &api.Endpoint{Address: host, Port: port}
 }
 
 func enabled(is bool) string {

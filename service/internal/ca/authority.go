@@ -48,27 +48,45 @@ type Authority struct {
 	unpublished bool // the files were created here and are not known to be replicated
 }
 
-// Issue writes a certificate and its key for some addresses into dir, and returns when it expires.
-func (a *Authority) Issue(dir string, addresses ...string) (ends time.Time, err error) {
+// Issue writes a certificate and its key for some names and addresses into dir, and returns when it expires.
+func (a *Authority) Issue(dir string, hosts ...string) (ends time.Time, err error) {
 	cert, signer, err := a.load()
 	if err != nil {
 		return ends, fmt.Errorf("cannot use the certificate authority: %w", err)
 	}
-	t := Template("cachesrv", certLife)
-	if t.NotAfter.After(cert.NotAfter) { // the operator's CA may expire earlier
-		t.NotAfter = cert.NotAfter
-	}
+	t := leafTemplate(cert, certLife, hosts)
 	t.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
-	for _, address := range addresses {
-		if ip := net.ParseIP(address); ip != nil {
+	return t.NotAfter, issue(dir, t, cert, signer)
+}
+
+// leafTemplate describes a certificate for some names and IP addresses. Empty ones are skipped.
+func leafTemplate(by *x509.Certificate, life time.Duration, hosts []string) *x509.Certificate {
+	t := Template("cachesrv", life)
+	if t.NotAfter.After(by.NotAfter) { // the operator's CA may expire earlier
+		t.NotAfter = by.NotAfter
+	}
+	for _, host := range hosts {
+		if ip := net.ParseIP(host); ip != nil {
 			t.IPAddresses = append(t.IPAddresses, ip)
+		} else if host != "" {
+			t.DNSNames = append(t.DNSNames, host)
 		}
 	}
+	return t
+}
+
+func issue(dir string, t, by *x509.Certificate, signer crypto.Signer) error {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return ends, err
+		return err
 	}
-	return t.NotAfter, store(filepath.Join(dir, CertFile), filepath.Join(dir, CertKey), t, cert, key, signer)
+	return store(filepath.Join(dir, CertFile), filepath.Join(dir, CertKey), t, by, key, signer)
+}
+
+// Create creates the CA ahead of its first use, unless it exists.
+func (a *Authority) Create() error {
+	_, _, err := a.load()
+	return err
 }
 
 // ShouldRenew reports whether a certificate expires soon, and a new one would last longer.
@@ -112,6 +130,12 @@ func (a *Authority) open() error {
 		}
 		a.unpublished = true
 	}
+	return a.read()
+}
+
+// read loads the CA from its files. a.mu is held, or a is not shared.
+func (a *Authority) read() error {
+	certPath, keyPath := a.Path(), filepath.Join(a.Dir, AuthorityKey)
 	cert, err := ReadPEM(certPath)
 	if err != nil {
 		return err

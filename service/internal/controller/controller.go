@@ -31,8 +31,9 @@ type controller struct {
 	wake                 chan struct{}
 	runCLI               cliRunner
 	members              map[string]*member
-	created              time.Time   // distinguishes the cache from a later one of the same name
-	retired              atomic.Bool // set by the manager when the record is removed
+	portHolders          map[string]*member // by listen address; see closeUnusedPorts
+	created              time.Time          // distinguishes the cache from a later one of the same name
+	retired              atomic.Bool        // set by the manager when the record is removed
 	pace                 pacer
 	errs                 []error // of the current Reconcile; see failed
 	applied              configRevision
@@ -54,7 +55,7 @@ type controller struct {
 
 func newController(s *state.State, c *records.Cache) *controller {
 	return &controller{s: s, id: c.ID, group: c.Group, created: c.Created, runCLI: execCLI(s),
-		log: s.Log.Named(c.ID), wake: make(chan struct{}, 1), members: map[string]*member{}, done: make(chan struct{})}
+		log: s.Log.Named(c.ID), wake: make(chan struct{}, 1), members: map[string]*member{}, portHolders: map[string]*member{}, done: make(chan struct{})}
 }
 
 // trigger requests an immediate reconcile. Any goroutine may call it.

@@ -131,7 +131,7 @@ func (ctl *controller) cancelDeletion(c *records.Cache, why error) {
 func (ctl *controller) closeEndpoints(c *records.Cache) {
 	var all []string
 	for _, address := range c.Addresses() {
-		all = append(all, c.HostPort(address))
+		all = append(all, c.Listeners(address)...)
 	}
 	freed := map[machine.Machine]bool{}
 	for _, m := range ctl.members {

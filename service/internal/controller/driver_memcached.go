@@ -5,7 +5,9 @@
 package controller
 
 import (
+	"cmp"
 	"fmt"
+	"net"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -35,8 +37,7 @@ func (memcachedDriver) configure(s *state.State, c *records.Cache, n *records.No
 	all["engine"], all["bind-source-addr"] = records.EngineMemcached, n.Address
 	var nodes []string
 	for _, sh := range c.Shards {
-		address := sh.ClientAddress()
-		nodes = append(nodes, address+"|"+address+"|"+records.PortOf(c))
+		nodes = append(nodes, discoveryEntry(s, c, sh.ClientAddress()))
 	}
 	all["cluster-nodes"], all["cluster-changes"] = strings.Join(nodes, " "), "no"
 	all["cluster-version"] = strconv.Itoa(max(1, c.LastNode))
@@ -45,6 +46,17 @@ func (memcachedDriver) configure(s *state.State, c *records.Cache, n *records.No
 		all["ssl-chain-cert"], all["ssl-key"], all["ssl-ca-cert"] = ca.CertFile, ca.CertKey, filepath.Join(s.Options.Dir, ca.AuthorityFile)
 	}
 	saslSettings(c, all)
+}
+
+// discoveryEntry returns an endpoint as host|ip|port. Clients prefer the IP address, so it is left out unless it is
+// known and cannot change.
+func discoveryEntry(s *state.State, c *records.Cache, address string) string {
+	host, port := c.EndpointOf(address)
+	ip := cmp.Or(c.Public.Advertise, address)
+	if net.ParseIP(ip) == nil || c.Public.Advertise != "" && c.Public.Domain != "" && s.Fleet != nil {
+		ip = ""
+	}
+	return host + "|" + ip + "|" + strconv.Itoa(port)
 }
 
 func (memcachedDriver) users(_ *state.State, c *records.Cache) string { return saslUsers(c) }

@@ -6,6 +6,7 @@ package controller
 
 import (
 	"fmt"
+	"net"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -63,6 +64,9 @@ func (redisDriver) configure(s *state.State, c *records.Cache, n *records.Node, 
 	} else if all["replica-announce-ip"] = n.Address; c.Compatible {
 		all["cluster-nodes"] = compatibleNodes(c)
 	}
+	if c.Published() && (c.Cluster || c.Compatible) {
+		all[endpointMapSetting] = endpointMap(c)
+	}
 	if c.SnapshotRetention > 0 { // the range of point-in-time restore
 		all["aof-history-seconds"] = strconv.Itoa(c.SnapshotRetention * 24 * 60 * 60)
 	}
@@ -113,6 +117,20 @@ func compatibleNodes(c *records.Cache) string {
 	for _, n := range sh.Nodes {
 		if n.ID == sh.Primary || n.Synced {
 			list = append(list, n.Address+"|"+n.Address+"|"+records.PortOf(c))
+		}
+	}
+	return strings.Join(list, " ")
+}
+
+const endpointMapSetting = "cluster-endpoint-map"
+
+// endpointMap returns the endpoints that the nodes announce to cluster clients in place of their addresses.
+func endpointMap(c *records.Cache) string {
+	var list []string
+	for _, sh := range c.Shards {
+		for _, n := range sh.Nodes {
+			host, port := c.EndpointOf(n.Address)
+			list = append(list, c.HostPort(n.Address)+"="+net.JoinHostPort(host, strconv.Itoa(port)))
 		}
 	}
 	return strings.Join(list, " ")

@@ -7,6 +7,7 @@ package controller
 import (
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/cachesrv/cachesrv/service/internal/machine"
 	"github.com/cachesrv/cachesrv/service/internal/records"
@@ -17,7 +18,15 @@ type routes map[string][]*member
 
 // add routes an endpoint to a node if that is up. A node that has the socket keeps it while it is only slow to respond.
 func (r routes) add(c *records.Cache, address string, m *member) {
-	if at := c.HostPort(address); address != "" && m.process != nil && m.control != nil && (m.up() || m.sockets[at]) {
+	if address != "" {
+		for _, at := range c.Listeners(address) {
+			r.addListener(at, m)
+		}
+	}
+}
+
+func (r routes) addListener(at string, m *member) {
+	if m.process != nil && m.control != nil && (m.up() || m.sockets[at]) {
 		r[at] = append(r[at], m)
 	}
 }
@@ -30,6 +39,11 @@ func (ctl *controller) listeners(c *records.Cache) routes {
 	}
 	for _, sh := range c.Shards {
 		driverOf(c).route(ctl, c, sh, wanted)
+		for _, n := range sh.Nodes { // a server binds its own address itself, but not its advertised port
+			if at := c.AdvertisedListener(n.Address); at != "" {
+				wanted.addListener(at, ctl.members[n.ID])
+			}
+		}
 	}
 	return wanted
 }
@@ -41,6 +55,7 @@ func (ctl *controller) assignEndpoints(c *records.Cache) (done bool) {
 	done = true
 	for _, m := range ctl.members {
 		for address := range m.sockets {
+			ctl.noteHolder(address, m)
 			if slices.Contains(wanted[address], m) {
 				continue
 			}
@@ -72,7 +87,33 @@ func (ctl *controller) assignEndpoints(c *records.Cache) (done bool) {
 				continue
 			}
 			m.sockets[address] = true
+			ctl.noteHolder(address, m)
 		}
 	}
+	ctl.closeUnusedPorts(c)
 	return done
+}
+
+// noteHolder remembers which node has the socket of an advertised port.
+func (ctl *controller) noteHolder(address string, m *member) {
+	if strings.HasPrefix(address, ":") {
+		ctl.portHolders[address] = m
+	}
+}
+
+// closeUnusedPorts closes the advertised ports that no longer exist, and those of nodes that are down, whose clients
+// should be refused and try another node. The ports of other endpoints stay open, so that clients wait for a failover.
+func (ctl *controller) closeUnusedPorts(c *records.Cache) {
+	for at, m := range ctl.portHolders {
+		if m.sockets[at] {
+			continue
+		}
+		delete(ctl.portHolders, at)
+		_, n := c.Find(m.id)
+		own := n != nil && n.Host == m.host && c.AdvertisedListener(n.Address) == at
+		exists := slices.ContainsFunc(c.Addresses(), func(address string) bool { return c.AdvertisedListener(address) == at })
+		if (own || !exists) && !m.hostLost && !ctl.s.HostLate(m.host) {
+			m.machine.CloseEndpoints([]string{at})
+		}
+	}
 }

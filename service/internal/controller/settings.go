@@ -8,6 +8,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"github.com/cachesrv/cachesrv/config/replacing"
 	"github.com/cachesrv/cachesrv/service/internal/ca"
 	"github.com/cachesrv/cachesrv/service/internal/datadir"
+	"github.com/cachesrv/cachesrv/service/internal/machine"
 	"github.com/cachesrv/cachesrv/service/internal/parameters"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 	"github.com/cachesrv/cachesrv/service/internal/state"
@@ -45,8 +47,8 @@ func nodeSettings(s *state.State, c *records.Cache, n *records.Node) map[string]
 }
 
 // writeSettings brings a node's files up to date.
-func writeSettings(s *state.State, c *records.Cache, n *records.Node, m *member) error {
-	settings, users, err := renderFiles(s, c, n)
+func writeSettings(s *state.State, c *records.Cache, n *records.Node, m *member, omit ...string) error {
+	settings, users, err := renderFiles(s, c, n, omit...)
 	if err == nil {
 		err = os.MkdirAll(m.dir, 0o700)
 	}
@@ -65,17 +67,20 @@ func writeSettings(s *state.State, c *records.Cache, n *records.Node, m *member)
 	return nil
 }
 
-func renderFiles(s *state.State, c *records.Cache, n *records.Node) (settings, users string, err error) {
+func renderFiles(s *state.State, c *records.Cache, n *records.Node, omit ...string) (settings, users string, err error) {
 	s = s.Pin()
 	all := nodeSettings(s, c, n)
+	for _, name := range omit {
+		delete(all, name)
+	}
 	s.TranslatePaths(n, all)
 	text, err := yaml.Marshal(all) // sorted by name
 	return string(text), driverOf(c).users(s, c), err
 }
 
-// certify issues the node a certificate for all addresses of its cache.
+// certify issues the node a certificate for all addresses of its cache, and for the hosts that clients are given.
 func (m *member) certify(by *ca.Authority, c *records.Cache) error {
-	if _, err := by.Issue(m.dir, c.Addresses()...); err != nil {
+	if _, err := by.Issue(m.dir, append(c.Addresses(), c.PublishedHosts(m.id)...)...); err != nil {
 		return err
 	}
 	text, err := os.ReadFile(filepath.Join(m.dir, ca.CertFile))
@@ -86,6 +91,31 @@ func (m *member) certify(by *ca.Authority, c *records.Cache) error {
 // needsCertificate reports whether the node's certificate is about to expire, or is from a former CA.
 func (m *member) needsCertificate(by *ca.Authority) bool {
 	return m.cert != nil && (by.ShouldRenew(m.cert.NotAfter) || by.Superseded(m.cert))
+}
+
+// lacksHosts reports whether clients are given a host for the node that its certificate is not valid for.
+func (m *member) lacksHosts(c *records.Cache) bool {
+	return m.cert != nil && slices.ContainsFunc(c.PublishedHosts(m.id), func(host string) bool { return m.cert.VerifyHostname(host) != nil })
+}
+
+// unknownSettings returns the settings to withhold from a running server of an earlier release, which would otherwise
+// reject its whole file.
+func (m *member) unknownSettings(c *records.Cache) ([]string, error) {
+	if !c.Published() || !c.Cluster && !c.Compatible || strings.Contains(m.settings, endpointMapSetting) {
+		return nil, nil
+	}
+	if m.conn == nil {
+		return nil, errors.New("the server does not respond")
+	}
+	reply, err := m.conn.Reply(machine.PollTimeout, "CONFIG", "GET", endpointMapSetting)
+	if err != nil {
+		m.disconnect()
+		return nil, err
+	}
+	if list, _ := reply.([]any); len(list) == 0 {
+		return []string{endpointMapSetting}, nil
+	}
+	return nil, nil
 }
 
 // readSettings reads the files of a server that is already running.
@@ -148,8 +178,17 @@ func (ctl *controller) syncNodeSettings(c *records.Cache, n *records.Node, m *me
 		return false
 	}
 	m.loads = 0
-	settings, users, err := renderFiles(ctl.s, c, n)
-	expires := c.TLS && m.needsCertificate(ctl.s.CA)
+	unknown, err := m.unknownSettings(c)
+	if err != nil {
+		ctl.failed("cannot read the server's settings", m.id, err)
+		return false
+	}
+	if len(unknown) > 0 && !n.PendingReboot {
+		ctl.s.NodeEvent(c, n.ID, "Cache node %s runs an earlier release, and announces its internal address until it is rebooted", n.ID)
+		ctl.changeNode(n.ID, func(n *records.Node) { n.PendingReboot = true })
+	}
+	settings, users, err := renderFiles(ctl.s, c, n, unknown...)
+	expires := c.TLS && (m.needsCertificate(ctl.s.CA) || m.lacksHosts(c))
 	if err == nil && settings == m.settings && users == m.users && !expires {
 		return true
 	}
@@ -159,7 +198,7 @@ func (ctl *controller) syncNodeSettings(c *records.Cache, n *records.Node, m *me
 		err = errors.Join(os.MkdirAll(m.dir, 0o700), m.certify(ctl.s.CA, c))
 	}
 	if err == nil {
-		err = writeSettings(ctl.s, c, n, m)
+		err = writeSettings(ctl.s, c, n, m, unknown...)
 	}
 	if err == nil {
 		err = m.machine.Deliver(m.id)

@@ -7,6 +7,7 @@ package hosts
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"io"
 	"net/http"
 	"net/http/httputil"
@@ -16,6 +17,7 @@ import (
 
 const (
 	fromHeader     = "X-Cachesrv-From" // between hosts: the caller's address
+	tlsHeader      = "X-Cachesrv-Tls"  // between hosts: the caller uses HTTPS
 	maxRequestSize = 4 << 20           // of a forwarded request; above the API's own limit
 	leaderTimeout  = 10 * time.Second  // for a leader to be elected
 )
@@ -23,6 +25,7 @@ const (
 // ServeHTTP serves an API request, or forwards it to the leader.
 func (h *Hosts) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r.Header.Del(fromHeader)
+	r.Header.Del(tlsHeader)
 	select { // a cache that is created right after this host's start should be able to use it
 	case <-h.leased:
 	case <-time.After(leaderTimeout):
@@ -53,6 +56,9 @@ func (h *Hosts) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func rewriteForLeader(p *httputil.ProxyRequest) {
 	p.Out.Host, p.Out.URL.Scheme, p.Out.URL.Host = p.In.Host, "http", "leader"
 	p.Out.Header.Set(fromHeader, p.In.RemoteAddr)
+	if p.In.TLS != nil {
+		p.Out.Header.Set(tlsHeader, "yes")
+	}
 	for name, values := range p.In.Header {
 		if name == "Forwarded" || strings.HasPrefix(name, "X-Forwarded-") {
 			p.Out.Header[name] = values
@@ -75,6 +81,9 @@ func (h *Hosts) serveForwarded(w http.ResponseWriter, r *http.Request) {
 	}
 	r.RemoteAddr = r.Header.Get(fromHeader)
 	r.Header.Del(fromHeader)
+	if r.Header.Get(tlsHeader) != "" { // the console marks its cookie as secure
+		r.TLS = &tls.ConnectionState{}
+	}
 	resp.ServeHTTP(w, r)
 }
 

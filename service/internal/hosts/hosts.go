@@ -33,6 +33,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/proxy"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 	"github.com/cachesrv/cachesrv/service/internal/state"
+	"github.com/cachesrv/cachesrv/service/internal/zone"
 )
 
 // Leader is the service as it runs on the Raft leader, for one term. It serves the API.
@@ -65,6 +66,7 @@ type Hosts struct {
 	api       *http.Transport    // to the leader
 	listeners [2]*streamListener // for the connections of rpc and api
 	proxy     *proxy.Proxy
+	zone      *zone.Server // nil without a domain
 
 	logChanged chan struct{} // the replicated state has changed
 	ctx        context.Context
@@ -110,6 +112,17 @@ func Open(o state.Options, at HostOptions, serve OpenLeader) (h *Hosts, err erro
 	h.rpc, h.api = h.transport(streamRPC), h.transport(streamAPI)
 	h.proxy = proxy.New(h.local, h.log, proxyHost{h})
 	h.secret.Store(&secret)
+	if o.Domain != "" {
+		if h.zone, err = zone.Listen(o.DNS, o.Domain, h.upToDate, h.log); err != nil {
+			h.stop()
+			return nil, err
+		}
+		defer func(z *zone.Server) {
+			if err != nil {
+				z.Close()
+			}
+		}(h.zone)
+	}
 	m, err := memberOptions(&o, at, func() string { return *h.secret.Load() }, true)
 	if err != nil {
 		h.stop()
@@ -155,6 +168,7 @@ func (h *Hosts) start(name string, f func()) {
 
 // Close leaves the service to the other hosts. The nodes keep running.
 func (h *Hosts) Close() {
+	h.zone.Close()
 	h.stop()
 	<-h.leadDone
 	for _, d := range h.listeners {
@@ -282,10 +296,32 @@ func (h *Hosts) endTerm() {
 }
 
 func (h *Hosts) describe() records.Host {
-	return records.Host{Address: h.at.Address, Zone: h.at.Zone, Memory: h.o.Memory, Dir: h.o.Dir}
+	return records.Host{Address: h.at.Address, Zone: h.at.Zone, Memory: h.o.Memory, Dir: h.o.Dir,
+		Advertise: h.o.Advertise, Domain: h.o.Domain, IssueCertificate: h.o.IssueCertificate}
 }
 
-// followLog keeps the shared files and the proxy's listeners in line with the replicated records.
+// upToDate reports whether this host is in contact with the Raft leader.
+func (h *Hosts) upToDate() bool {
+	select {
+	case <-h.opened:
+		return h.member.InTouch()
+	default:
+		return false
+	}
+}
+
+// updateZone waits until the records include this host, because a new host would otherwise deny names that exist.
+func (h *Hosts) updateZone() {
+	if h.zone == nil {
+		return
+	}
+	a := h.state()
+	if hosts := h.proxy.Hosts(a); hosts[h.member.ID()] != nil {
+		h.zone.Update(h.member.ID(), hosts, h.proxy.Caches(a))
+	}
+}
+
+// followLog keeps the shared files, the DNS zone and the proxy's listeners in line with the replicated records.
 func (h *Hosts) followLog() {
 	retry := time.After(0)
 	for {
@@ -301,6 +337,7 @@ func (h *Hosts) followLog() {
 		if retry = nil; !h.proxy.Update(h.member.ID(), h.state()) {
 			retry = time.After(time.Second / 4)
 		}
+		h.updateZone()
 	}
 }
 

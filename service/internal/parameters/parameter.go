@@ -81,7 +81,7 @@ var redisParameters = []Parameter{
 	{Name: PubsubDefault, initial: "allchannels", legacy: "resetchannels", Choices: []string{"allchannels", "resetchannels"},
 		Doc: "Default Pub/Sub channel permissions for users whose access string has no channel rule."},
 	{Name: "cluster-preferred-endpoint-type", initial: "ip", Choices: []string{"ip", "tls-dynamic"},
-		Doc: "Both values announce IP addresses, because nodes have no host names and their certificates contain their addresses."},
+		Doc: "Both values announce the endpoints that the API reports, which the certificates include."},
 	{Name: ClusterEnabled, initial: "no", first: true}, {Name: "maxclients", initial: "65000", Fixed: true},
 }
 

@@ -30,21 +30,29 @@ func planFor(host string, caches []*records.Cache) *plan {
 	p := &plan{map[string][]target{}, map[string]*records.Cache{}, map[string]bool{}, map[string]bool{}}
 	for _, c := range caches {
 		for _, address := range c.Addresses() {
-			p.known[c.HostPort(address)] = true
+			for _, at := range c.Listeners(address) {
+				p.known[at] = true
+			}
 		}
-		// point routes an endpoint to nodes, unless one of them is local and accepts there itself.
-		point := func(address string, nodes []*records.Node) {
-			if address == "" || len(nodes) == 0 || slices.ContainsFunc(nodes, func(n *records.Node) bool { return n.Host == host }) {
+		// route sends a listener's connections to nodes, unless one of them is local and accepts there itself.
+		route := func(at string, nodes ...*records.Node) {
+			if len(nodes) == 0 || slices.ContainsFunc(nodes, func(n *records.Node) bool { return n.Host == host }) {
 				return
 			}
-			p.of[c.HostPort(address)] = c
+			p.of[at] = c
 			for _, n := range nodes {
-				p.to[c.HostPort(address)] = append(p.to[c.HostPort(address)], target{n.Host, c.HostPort(n.Address)})
+				p.to[at] = append(p.to[at], target{n.Host, c.HostPort(n.Address)})
+			}
+		}
+		point := func(address string, nodes []*records.Node) {
+			if address != "" {
+				for _, at := range c.Listeners(address) {
+					route(at, nodes...)
+				}
 			}
 		}
 		var all []*records.Node
 		for _, sh := range c.Shards {
-			var readers []*records.Node
 			for _, n := range sh.Nodes {
 				at := []string{c.HostPort(n.Address)}
 				p.of[at[0]] = c
@@ -58,16 +66,12 @@ func planFor(host string, caches []*records.Cache) *plan {
 						p.to[address] = []target{{n.Host, address}}
 					}
 				}
-				if n.ID != sh.Primary && n.Synced {
-					readers = append(readers, n)
+				if at := c.AdvertisedListener(n.Address); at != "" {
+					route(at, n)
 				}
 			}
-			first := []*records.Node{sh.Node(sh.Primary)}
-			if len(readers) == 0 {
-				readers = first
-			}
-			point(sh.Endpoint, first)
-			point(sh.Reader, readers)
+			point(sh.Endpoint, []*records.Node{sh.Node(sh.Primary)})
+			point(sh.Reader, sh.Readers())
 			all = append(all, sh.Nodes...)
 		}
 		point(c.Configuration, all)
@@ -84,8 +88,14 @@ type decoded struct {
 	c    *records.Cache
 }
 
-// caches returns all caches. It decodes only those that have changed since the last call.
-func (f *Proxy) caches(a *records.Replicated) (list []*records.Cache) {
+// Hosts returns all hosts by ID.
+func (f *Proxy) Hosts(a *records.Replicated) map[string]*records.Host {
+	return readTable[records.Host](f, a, records.TableHosts)
+}
+
+// Caches returns all caches. It decodes only those that have changed since the last call. Calls must not overlap with
+// each other or with Update.
+func (f *Proxy) Caches(a *records.Replicated) (list []*records.Cache) {
 	now := map[string]decoded{}
 	for _, table := range []string{records.TableGroups, records.TableClusters} {
 		for id, text := range a.Rows[table] {

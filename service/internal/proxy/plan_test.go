@@ -41,3 +41,20 @@ func TestPlans(t *testing.T) {
 		t.Errorf("%+v", p)
 	}
 }
+
+func TestAdvertisedPortsAreProxied(t *testing.T) {
+	c := &records.Cache{ID: "shop", CacheSpec: records.CacheSpec{Port: 6379}, Shards: []*records.Shard{{ID: "0001", Primary: "a", Endpoint: "127.10.0.1", Nodes: []*records.Node{
+		{ID: "a", Address: "127.10.0.2", Host: "one"}, {ID: "b", Address: "127.10.0.3", Host: "two"},
+	}}}, Public: records.Publication{Advertise: "cache.example", Ports: map[string]int{"127.10.0.1": 20000, "127.10.0.2": 20001, "127.10.0.3": 20002}}}
+	for host, want := range map[string]string{"one": "[] [] [{two 127.10.0.3:6379}]", "two": "[{one 127.10.0.2:6379}] [{one 127.10.0.2:6379}] []"} {
+		p := planFor(host, []*records.Cache{c})
+		if got := fmt.Sprint(p.to[":20000"], p.to[":20001"], p.to[":20002"]); got != want {
+			t.Errorf("%s: %s", host, got)
+		}
+		for at := range p.to {
+			if at[0] == ':' && p.of[at] != c {
+				t.Errorf("%s: security groups do not apply to %s", host, at)
+			}
+		}
+	}
+}

@@ -47,7 +47,7 @@ type Proxy struct {
 	local *machine.Local
 	log   hclog.Logger
 
-	read  map[string]decoded // used only by Update
+	read  map[string]decoded // used only by Caches
 	known map[string]bool    // addresses of all caches
 
 	mu    sync.Mutex // guards the fields below
@@ -79,7 +79,7 @@ func New(here *machine.Local, log hclog.Logger, host Host) *Proxy {
 // Update opens and closes listeners to match the records. self is the ID of this host. It returns false if an address
 // cannot be opened yet. Calls must not overlap.
 func (f *Proxy) Update(self string, a *records.Replicated) bool {
-	return f.arrange(planFor(self, f.caches(a)), f.access(a))
+	return f.arrange(planFor(self, f.Caches(a)), f.access(a))
 }
 
 // arrange opens and closes listeners, and closes connections whose route has changed. It returns false if an address

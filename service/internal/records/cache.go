@@ -48,6 +48,8 @@ type Cache struct {
 	LastNode      int    // the highest node number so far; for Memcached, the auto discovery version
 	Configuration string `json:",omitempty"` // the configuration endpoint of Memcached and of cluster mode
 
+	Public Publication `json:",omitzero"`
+
 	CacheSpec
 	Operations
 	CacheStatus

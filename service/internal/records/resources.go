@@ -52,6 +52,11 @@ type Host struct {
 	Zone    string
 	Memory  int64  // available for caches; 0 if unknown
 	Dir     string // the service's directory there
+
+	// Its flags; see service.Options.
+	Advertise        string `json:",omitempty"`
+	Domain           string `json:",omitempty"`
+	IssueCertificate bool   `json:",omitempty"`
 }
 
 var zoneName = regexp.MustCompile(`^[a-z]{2,4}(-[a-z]+){1,3}-[0-9]{1,2}(-[a-z0-9]+){0,4}[a-z]$`)

@@ -35,6 +35,9 @@ var errNoAddress = errors.New("no address is free")
 // AllocateAddresses returns n addresses that have no listener on the port. Those that other caches have released come
 // last. It must be called in a transaction.
 func (s *State) AllocateAddresses(n, port int) (list []string, err error) {
+	if err := s.checkOwnPort(port); err != nil {
+		return nil, err
+	}
 	used, reserved := s.addressesInUse(), map[string]bool{}
 	for _, r := range s.Released().Rows {
 		for address := range r.Roles {

@@ -15,6 +15,7 @@ type Observed struct {
 	mu        sync.Mutex // guards the maps; no other lock is taken while it is held
 	down      map[string]bool
 	impaired  map[records.Key]bool
+	warned    map[records.Key]bool
 	logErrors map[records.Key]string
 }
 
@@ -69,4 +70,13 @@ func (o *Observed) LogError(key records.Key) string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.logErrors[key]
+}
+
+// FirstWarning reports whether it is called for a cache for the first time.
+func (o *Observed) FirstWarning(key records.Key) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	first := !o.warned[key]
+	setFlag(&o.warned, key, true)
+	return first
 }

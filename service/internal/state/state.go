@@ -36,6 +36,12 @@ type Options struct {
 	Buckets   backup.Account
 	Log       hclog.Logger
 
+	Advertise        string
+	Ports            string
+	Domain           string
+	DNS              string
+	IssueCertificate bool
+
 	ReplaceAfter       time.Duration
 	DeferModifications bool
 }
@@ -57,6 +63,7 @@ type State struct {
 	Alarms     *metrics.Alarms
 
 	Pool          *pool // used only in transactions
+	ports         portRange
 	tasks         *tasks
 	notifications chan notification
 	sender        *subscriber.Sender
@@ -102,6 +109,9 @@ func Open(o Options, here *machine.Local, fleet Fleet) (_ *State, err error) {
 		return nil, err
 	}
 	if s.Pool, err = NewPool(o.Addresses); err != nil {
+		return nil, err
+	}
+	if s.ports, err = parsePorts(o.Ports); err != nil {
 		return nil, err
 	}
 	var backend records.Backend = records.FileBackend{Dir: o.Dir, Log: o.Log}
@@ -216,6 +226,9 @@ func (s *State) ChangeCache(group bool, id string, f func(c *records.Cache) erro
 		if err := s.ReclaimAddresses(c); err != nil {
 			return err
 		}
+		if err := s.assignEndpoints(c); err != nil {
+			return err
+		}
 		return s.releaseAddresses(was, c)
 	})
 
@@ -268,6 +281,10 @@ func (s *State) InsertCache(c *records.Cache) (err error) {
 		return err
 	}
 	if err := s.ReclaimAddresses(c); err != nil {
+		return err
+	}
+	c.Public = s.wantedPublication(c.Public)
+	if err := s.assignEndpoints(c); err != nil {
 		return err
 	}
 	return s.TableOf(c.Group).Put(c.ID, c)
