@@ -185,6 +185,11 @@ tasks:
     deps: [build]
     cmds: ['CACHESRV_BIN={{.BIN}} go test -tags=campaign -count=1 -v -timeout 60m ./e2e/hosts']
 
+  campaign:image:
+    desc: Run the image with a shell as the Compose example does, in an isolated directory (needs root)
+    deps: [install, build]
+    cmds: ['CACHESRV_BIN={{.BIN}} go test -tags=campaign -count=1 -v -run ShellImage ./e2e/packages']
+
   fuzz:
     desc: Run every fuzz target for ten seconds
     cmds: [e2e/fuzz.sh 10s]

@@ -21,10 +21,13 @@ contents:
   - {src: "${TREE}/share/zsh/site-functions/_cachesrv", dst: /usr/share/zsh/vendor-completions/_cachesrv, expand: true, packager: deb}
   - {src: "${TREE}/share/zsh/site-functions/_cachesrv", dst: /usr/share/zsh/site-functions/_cachesrv, expand: true, packager: rpm}
   - {src: cmd/package/files/cachesrv@.service, dst: /usr/lib/systemd/system/cachesrv@.service}
+  - {src: cmd/package/files/cachesrv-service.service, dst: /usr/lib/systemd/system/cachesrv-service.service}
+  - {src: cmd/package/files/cachesrv-caches.service, dst: /usr/lib/systemd/system/cachesrv-caches.service}
   - {src: cmd/package/files/logrotate, dst: /etc/logrotate.d/cachesrv, type: config|noreplace}
   # They may hold passwords.
   - {src: cmd/package/files/redis.yaml, dst: /etc/cachesrv/redis.yaml, type: config|noreplace, file_info: {mode: 0640, group: cachesrv}}
   - {src: cmd/package/files/memcached.yaml, dst: /etc/cachesrv/memcached.yaml, type: config|noreplace, file_info: {mode: 0640, group: cachesrv}}
+  - {src: cmd/package/files/service.env, dst: /etc/cachesrv/service.env, type: config|noreplace, file_info: {mode: 0640, group: cachesrv}}
 
 scripts:
   preinstall: cmd/package/files/preinstall.sh

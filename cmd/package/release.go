@@ -60,14 +60,17 @@ func (r *release) writeTree(tree, machine string) error {
 	}
 	share := filepath.Join(tree, "share")
 	for name, content := range map[string]content{
-		"bash-completion/completions/cachesrv":     output(r.program, "completion", "bash"),
-		"fish/vendor_completions.d/cachesrv.fish":  output(r.program, "completion", "fish"),
-		"zsh/site-functions/_cachesrv":             output(r.program, "completion", "zsh"),
-		"doc/cachesrv/copyright":                   func() ([]byte, error) { return licenses(program) },
-		"doc/cachesrv/examples/redis.yaml":         fileContent("cmd/package/files/redis.yaml"),
-		"doc/cachesrv/examples/memcached.yaml":     fileContent("cmd/package/files/memcached.yaml"),
-		"doc/cachesrv/examples/cachesrv@.service":  fileContent("cmd/package/files/cachesrv@.service"),
-		"doc/cachesrv/examples/cachesrv.logrotate": fileContent("cmd/package/files/logrotate"),
+		"bash-completion/completions/cachesrv":           output(r.program, "completion", "bash"),
+		"fish/vendor_completions.d/cachesrv.fish":        output(r.program, "completion", "fish"),
+		"zsh/site-functions/_cachesrv":                   output(r.program, "completion", "zsh"),
+		"doc/cachesrv/copyright":                         func() ([]byte, error) { return licenses(program) },
+		"doc/cachesrv/examples/redis.yaml":               fileContent("cmd/package/files/redis.yaml"),
+		"doc/cachesrv/examples/memcached.yaml":           fileContent("cmd/package/files/memcached.yaml"),
+		"doc/cachesrv/examples/cachesrv@.service":        fileContent("cmd/package/files/cachesrv@.service"),
+		"doc/cachesrv/examples/cachesrv-service.service": fileContent("cmd/package/files/cachesrv-service.service"),
+		"doc/cachesrv/examples/cachesrv-caches.service":  fileContent("cmd/package/files/cachesrv-caches.service"),
+		"doc/cachesrv/examples/service.env":              fileContent("cmd/package/files/service.env"),
+		"doc/cachesrv/examples/cachesrv.logrotate":       fileContent("cmd/package/files/logrotate"),
 	} {
 		if err := writeFile(filepath.Join(share, name), 0o644, content); err != nil {
 			return err

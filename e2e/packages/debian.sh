@@ -5,6 +5,8 @@ root=$1
 shift
 packages=$(apt-cache depends --recurse --installed --no-recommends --no-suggests --no-conflicts --no-breaks --no-replaces --no-enhances \
 	base-files base-passwd coreutils dash debianutils diffutils dpkg findutils grep gzip libc-bin login passwd sed tar "$@" | grep '^[a-z]' | sort -u)
+# A dependency may have alternatives that are not installed.
+packages=$(dpkg-query --show --showformat='${db:Status-Status} ${binary:Package}\n' $packages 2>/dev/null | sed -n 's/^installed //p')
 for dir in bin sbin lib lib64; do
 	mkdir -p "$root/usr/$dir"
 	ln -s "usr/$dir" "$root/$dir"

@@ -26,8 +26,9 @@ type image struct {
 
 var copyWithOwner = regexp.MustCompile(`--chown=(\d+):(\d+) \S+ (\S+)`)
 
-// buildImage obeys the Containerfile. Its first stage runs on this machine, with the program that is there already.
-func buildImage(t *testing.T) *image {
+// buildImage obeys the Containerfile for a target; "" is the default one. Its first stage runs on this machine, with the
+// program that is there already.
+func buildImage(t *testing.T, target string) *image {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(harness.Root(), "cmd/package/Containerfile"))
 	if err != nil {
@@ -40,15 +41,34 @@ func buildImage(t *testing.T) *image {
 		}
 		return found
 	}
+	built, stage := i.root, ""
 	for _, line := range strings.Split(string(text), "\n") {
-		switch step, rest, _ := strings.Cut(line, " "); step {
+		step, rest, _ := strings.Cut(line, " ")
+		if step == "FROM" {
+			if _, stage, _ = strings.Cut(rest, " AS "); stage == target && strings.HasPrefix(rest, "debian:") {
+				i.root = newMachine(t, "redis-tools").root
+			}
+		}
+		if stage != "build" && stage != target || strings.HasPrefix(rest, "apt-get ") {
+			continue
+		}
+		switch step {
 		case "RUN":
 			c := exec.Command("sh", "-ec", rest)
+			if stage == target {
+				c = exec.Command("chroot", i.root, "sh", "-ec", rest)
+			}
 			c.Dir, c.Env = harness.Root(), append(os.Environ(), "IMAGE="+i.root, "FLAGS=-program="+harness.Bin(t))
 			if out, err := c.CombinedOutput(); err != nil {
 				t.Fatalf("%s: %v\n%s", line, err, out)
 			}
 		case "COPY":
+			if paths := strings.Fields(rest); i.root != built {
+				from := built + strings.TrimPrefix(paths[len(paths)-2], "/image")
+				if out, err := exec.Command("cp", "-aT", from, i.root+paths[len(paths)-1]).CombinedOutput(); err != nil {
+					t.Fatalf("%s: %s", line, out)
+				}
+			}
 			if owned := copyWithOwner.FindStringSubmatch(rest); owned != nil {
 				if out, err := exec.Command("chown", owned[1]+":"+owned[2], i.root+owned[3]).CombinedOutput(); err != nil {
 					t.Fatalf("%s: %s", line, out)
@@ -68,7 +88,7 @@ func buildImage(t *testing.T) *image {
 			i.healthy = words(strings.TrimPrefix(rest, "CMD "))
 		}
 	}
-	if err := os.Mkdir(filepath.Join(i.root, "proc"), 0o755); err != nil { // as an engine does
+	if err := os.MkdirAll(filepath.Join(i.root, "proc"), 0o755); err != nil { // as an engine does
 		t.Fatal(err)
 	}
 	return i
@@ -108,7 +128,7 @@ func (i *image) check(first int, env []string) (string, error) {
 func TestImage(t *testing.T) {
 	needRoot(t)
 	harness.Need(t, "unshare")
-	i := buildImage(t)
+	i := buildImage(t, "")
 	if found, _ := filepath.Glob(i.root + "/usr/bin/*"); len(found) != 4 {
 		t.Errorf("programs in the image: %q", found)
 	}

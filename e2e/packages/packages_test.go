@@ -68,6 +68,9 @@ func TestPackages(t *testing.T) {
 			if out := m.do("chroot ROOT redis-server --version"); !strings.Contains(out, "malloc=cachesrv") {
 				t.Errorf("redis-server is another: %s", out)
 			}
+			for _, path := range []string{"/usr/lib/systemd/system/cachesrv-service.service", "/usr/lib/systemd/system/cachesrv-caches.service", "/etc/cachesrv/service.env"} {
+				m.read(path)
+			}
 			port := harness.FreePort(t)
 			m.edit("/etc/cachesrv/redis.yaml", "port: 6379", fmt.Sprint("port: ", port))
 			m.edit("/etc/cachesrv/memcached.yaml", "port: 11211", fmt.Sprint("port: ", port))

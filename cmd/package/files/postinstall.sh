@@ -16,5 +16,5 @@ done
 
 if [ -d /run/systemd/system ]; then
 	systemctl daemon-reload
-	systemctl try-restart 'cachesrv@*.service'
+	systemctl try-restart 'cachesrv@*.service' cachesrv-service.service
 fi

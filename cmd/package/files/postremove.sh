@@ -8,7 +8,7 @@ remove | 0)
 	fi
 	;;
 purge)
-	rm -f /etc/systemd/system/*.wants/cachesrv@*.service
+	rm -f /etc/systemd/system/*.wants/cachesrv@*.service /etc/systemd/system/*.wants/cachesrv-service.service
 	rm -rf /etc/cachesrv /var/lib/cachesrv /var/log/cachesrv
 	userdel cachesrv || true
 	;;

@@ -12,5 +12,5 @@ for name in redis-server memcached; do
 	fi
 done
 if [ -d /run/systemd/system ]; then
-	systemctl stop 'cachesrv@*.service'
+	systemctl stop 'cachesrv@*.service' cachesrv-service.service cachesrv-caches.service
 fi
