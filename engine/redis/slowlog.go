@@ -43,11 +43,15 @@ type slowEntry struct {
 }
 
 // add keeps what is shown of a command, or of n equal ones of a pipeline that were timed together: of those only the name
-// is known any more, unless intact says that the client's args are still the command's.
+// and the first key are known any more, unless intact says that the client's args are still the command's.
 func (s *slowlog) add(c *client, cmd *command.Row, took time.Duration, n int, intact bool) {
 	var args []string
 	if !intact {
-		args = []string{cmd.Name, fmt.Sprintf("... (%d in one pipeline)", n)}
+		args = []string{cmd.Name}
+		if key := c.run.first; key != nil && len(cmd.Keys) > 0 && cmd.Keys[0].First == 1 && !cmd.Keys[0].Counted {
+			args = append(args, shownArg(key))
+		}
+		args = append(args, fmt.Sprintf("... (%d in one pipeline)", n))
 	}
 	s.keep(c, took.Microseconds(), args)
 }
@@ -126,13 +130,18 @@ func (c *client) shownArgs() []string {
 			return append(args, fmt.Sprintf("... (%d more arguments)", len(c.Args)-slowArgs+1))
 		case c.secret(i):
 			args = append(args, "(redacted)")
-		case len(a) > slowBytes:
-			args = append(args, fmt.Sprintf("%s... (%d more bytes)", a[:slowBytes], len(a)-slowBytes))
 		default:
-			args = append(args, string(a))
+			args = append(args, shownArg(a))
 		}
 	}
 	return args
+}
+
+func shownArg(a []byte) string {
+	if len(a) > slowBytes {
+		return fmt.Sprintf("%s... (%d more bytes)", a[:slowBytes], len(a)-slowBytes)
+	}
+	return string(a)
 }
 
 // cut drops the oldest entries; the caller holds mu.

@@ -45,15 +45,23 @@ func TestSlowlog(t *testing.T) {
 	w.expect(":0\r\n", "slowlog", "len")
 }
 
-// TestSlowlogRun: commands of a pipeline that were timed together appear as one entry without their arguments.
+// TestSlowlogRun: commands of a pipeline that were timed together appear as one entry with only the first key.
 func TestSlowlogRun(t *testing.T) {
 	r := newRig(t, core.Options{})
 	w := dial(t, r.listen())
 	w.expect("+OK\r\n", "config", "set", "slowlog-log-slower-than", "-1")
 	var c client
 	c.e, c.conn = r.e, w.serverSide(r)
-	r.e.slow.add(&c, r.e.table.Find([]byte("get")), 5, 16, false)
-	if e := r.e.slow.entries; len(e) != 1 || strings.Join(e[0].args, " ") != "get ... (16 in one pipeline)" {
-		t.Errorf("%+v", e)
+	for name, want := range map[string]string{"get": "get first ... (2 in one pipeline)", "auth": "auth ... (2 in one pipeline)"} {
+		cmd := r.e.table.Find([]byte(name))
+		c.run = run{}
+		for _, argument := range []string{"first", "second"} {
+			c.Args = [][]byte{[]byte(name), []byte(argument)}
+			c.timed(cmd, 0, 0)
+		}
+		r.e.slow.add(&c, cmd, 5, c.run.n, false)
+		if got := strings.Join(r.e.slow.latest().args, " "); got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
 	}
 }

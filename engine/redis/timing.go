@@ -22,6 +22,7 @@ const (
 type run struct {
 	cmd   *command.Row
 	n     int
+	first []byte                 // the first argument of its first command, for the slow log; it aliases the request
 	start time.Duration          // on Engine.clock
 	use   *clusternode.SlotUsage // the slot whose time it is, nil: it is not counted by slot
 
@@ -36,6 +37,8 @@ func (c *client) timed(cmd *command.Row, request, reply int) {
 	if c.run.n == runMax || c.run.use != nil || cmd.Flags&(command.Fast|command.Brief) == 0 || request|reply > runReply || slow >= 0 && slow < runExact || c.e.alert.Load()&(command.AlertMonitor|command.AlertSizes) != 0 {
 		c.endRun(c.run.n == 1)
 		c.e.sizes.note(c, cmd, request, reply)
+	} else if c.run.n == 1 && len(c.Args) > 1 {
+		c.run.first = c.Args[1]
 	}
 	c.redacted = 0
 }
@@ -59,8 +62,8 @@ func (c *client) endRun(intact bool) {
 	if took > time.Millisecond {
 		c.Tx.Tick() // what follows in the pipeline must not live in the past
 	}
-	c.run = run{start: now}
 	c.account(cmd, latencyEventOf(cmd), took, n, intact)
+	c.run = run{start: now}
 }
 
 // account adds n runs of a command, which took so long together, to the statistics, the latency monitor's event and the slow log. The commands of transactions and
