@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cachesrv/cachesrv/config"
+	"github.com/cachesrv/cachesrv/engine"
 )
 
 const replyManaged = "CLIENT_ERROR this command is not allowed on a managed cache"
@@ -23,7 +24,7 @@ func isManaged(s *config.Settings) bool {
 
 // restricted reports whether a managed node refuses a command. Only the service can reach the unix socket.
 func (x *call) restricted(cmd *command) bool {
-	return x.e.commands.restricted[x.e.commands.slot([]byte(cmd.name))] && !x.s.c.Unix()
+	return x.e.commands.restricted[x.e.commands.slot([]byte(cmd.name))] && (!x.s.c.Unix() || x.s.asClient)
 }
 
 // restrict marks the commands that are not in managedCommands.
@@ -31,4 +32,24 @@ func (t *table) restrict() {
 	for i, cmd := range t.rows {
 		t.restricted[i] = cmd != nil && !slices.Contains(managedCommands, cmd.name)
 	}
+}
+
+// actAsClient turns a connection of the service into one of a client, for its console. Like an in-process connection, it
+// speaks the text protocol and logs in with a token even if SASL is on.
+func (s *session) actAsClient() { s.state, s.asClient, s.authed = atLine, true, false }
+
+// internalConnections counts the connections of the service and of standbys. Only a managed node has the statistic.
+func internalConnections(r *reading) any {
+	server := r.e.server.Load()
+	if !r.e.set.managed || server == nil {
+		return nil
+	}
+	n := r.e.replicas.connected()
+	server.Conns(func(c *engine.Conn) bool {
+		if c.Unix() {
+			n++
+		}
+		return true
+	})
+	return n
 }

@@ -412,6 +412,8 @@ func (s *session) fromReplica(in []byte) int {
 		}
 	case s.c.Unix() && (word == "INFO" || word == "REPLICAOF"):
 		reply = s.order(word, words[1:])
+	case s.c.Unix() && word == "ASCLIENT":
+		s.actAsClient()
 	case s.e.auth.required && !s.authed:
 		reply = "-NOAUTH Authentication required."
 	case word == "PING":

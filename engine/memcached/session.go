@@ -42,6 +42,7 @@ type session struct {
 	peerHost, peerPort string // of a replica: where it says that it is
 	peerHistory        bool   // of a replica: it has asked for the history, so it can continue under another id
 	datagram           bool   // the requests came over UDP
+	asClient           bool   // the service has given up its privileges on the unix socket
 
 	operator atomic.Bool // it has sent an order to the group, whose reply must survive a demotion; any goroutine reads it
 }

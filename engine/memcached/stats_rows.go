@@ -241,6 +241,7 @@ func datagrams(name, help, metric string, read func(u *udpTally) int64) statRow 
 }
 
 var replicationRows = []statRow{
+	stat.Text("internal_connections", internalConnections),
 	stat.Gauge("replicas", "Connected replicas.", "", func(r *reading) any {
 		if n := r.e.replicas.connected(); n > 0 {
 			return n

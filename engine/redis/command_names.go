@@ -26,13 +26,18 @@ func CommandNames() map[string][]string {
 }
 
 // Commands implements engine.Engine.
-func (e *Engine) Commands() (list []engine.Usage) {
+func (e *Engine) Commands() []engine.Usage { return usageOf(e.table) }
+
+// Commands returns the usage of all commands, under their original names.
+func Commands() []engine.Usage { return usageOf(command.NewTable(families())) }
+
+func usageOf(table *command.Table) (list []engine.Usage) {
 	tell := func(cmd *command.Row) {
 		if cmd.Run != nil && cmd.Called != "" {
 			list = append(list, engine.Usage{Name: upper(strings.ReplaceAll(cmd.Full, "|", " ")), Syntax: syntax.Usage(cmd.ArgDoc), About: cmd.Sum})
 		}
 	}
-	for _, cmd := range e.table.Offered() {
+	for _, cmd := range table.Offered() {
 		tell(cmd)
 		for _, sub := range cmd.Subs {
 			tell(sub)

@@ -33,6 +33,13 @@ func counter(name, unit, figure string) metric {
 	return metric{name, unit, func(s *span) float64 { return s.grown(figure) }}
 }
 
+// InternalConnections is the figure for the connections of the service and of standbys, which are not clients.
+const InternalConnections = "internal_connections"
+
+func clients(figure string) metric {
+	return metric{"CurrConnections", unitCount, func(s *span) float64 { return max(s.gauge(figure)-s.now[InternalConnections], 0) }}
+}
+
 func percent(part, whole float64) float64 {
 	if !(whole > 0) {
 		return none
@@ -91,7 +98,7 @@ var redisRows = append(append(machineRows[:len(machineRows):len(machineRows)], [
 	gauge("AllocatorFragmentationRatio", unitNone, "allocator_frag_ratio"),
 	gauge("MemoryFragmentationRatio", unitNone, "mem_fragmentation_ratio"),
 	counter("ActiveDefragHits", unitCount, "active_defrag_hits"),
-	gauge("CurrConnections", unitCount, "connected_clients"),
+	clients("connected_clients"),
 	counter("NewConnections", unitCount, "total_connections_received"),
 	counter("RejectedConnections", unitCount, "rejected_connections"),
 	gauge("BlockedConnections", unitCount, "blocked_clients"),
@@ -142,7 +149,7 @@ var memcachedRows = append(machineRows[:len(machineRows):len(machineRows)], []me
 	counter("BytesWrittenOutFromMemcached", unitBytes, "bytes_written"),
 	counter("NetworkBytesIn", unitBytes, "bytes_read"),
 	counter("NetworkBytesOut", unitBytes, "bytes_written"),
-	gauge("CurrConnections", unitCount, "curr_connections"),
+	clients("curr_connections"),
 	counter("NewConnections", unitCount, "total_connections"),
 	gauge("CurrItems", unitCount, "curr_items"),
 	counter("NewItems", unitCount, "total_items"),

@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -64,6 +65,18 @@ func TestMetricsFollowTheirDefinitions(t *testing.T) {
 	} {
 		if got := get(t, s, node, name); fmt.Sprint(got) != fmt.Sprint(values) {
 			t.Errorf("%s: %v, not %v", name, got, values)
+		}
+	}
+}
+
+func TestInternalConnectionsAreNoClients(t *testing.T) {
+	for _, figure := range []string{"connected_clients", "curr_connections"} {
+		rows := rowsOf(figure == "curr_connections")
+		row := rows[slices.IndexFunc(rows, func(m metric) bool { return m.name == "CurrConnections" })]
+		for internal, want := range map[float64]float64{0: 5, 2: 3, 6: 0} { // the two figures are read at different times
+			if got := row.of(&span{now: map[string]float64{figure: 5, InternalConnections: internal}}); got != want {
+				t.Errorf("%s: 5, of which %v are internal: %v clients, want %v", figure, internal, got, want)
+			}
 		}
 	}
 }

@@ -76,7 +76,11 @@ func (respProtocol) Usage(l *Conn) (Usage, error) { return l.Usage() }
 
 func (respProtocol) Metrics(l *Conn, _ *records.Cache) (map[string]float64, error) {
 	text, err := l.Do(PollTimeout, "INFO", "all")
-	return metrics.InfoFigures(text), err
+	figures := metrics.InfoFigures(text)
+	if err == nil {
+		figures[metrics.InternalConnections], err = l.internalClients()
+	}
+	return figures, err
 }
 
 func (respProtocol) Families(l *Conn) metrics.Families { return l.families() }
