@@ -192,7 +192,7 @@ func openService(o service.Options, at service.HostOptions) (routes http.Handler
 		s.AddRelatedAPIs(answers)
 		routes.HandleFunc("GET "+service.SigningPath, s.ServeSigning)
 		routes.Handle("/", answers)
-		routes.Handle(console.Base+"/", console.New(answers, s.Latest, keys, o.Log))
+		routes.Handle(console.Base+"/", console.New(answers, s.Latest, keys, o.Log).WithNodes(consoleNodes(s)))
 		return routes
 	}
 	if at.Address == "" && len(at.Join) == 0 && !service.HasHosts(o.Dir) {

@@ -26,8 +26,9 @@ type browser struct {
 	conn    *websocket.Conn
 	last    atomic.Int64
 	session string
-	asked   []string // what the page has asked by confirm; the answer is always yes
-	wrong   []string // what the page's own log complains about
+	asked   []string        // what the page has asked by confirm; the answer is always yes
+	wrong   []string        // what the page's own log complains about
+	sent    map[string]bool // the forms that pages have shown, and whether they have been sent
 }
 
 // message is what goes over the socket, in both directions.
@@ -80,7 +81,7 @@ func browse(t testing.TB) *browser {
 		t.Fatal(err)
 	}
 	conn.MaxPayloadBytes = 64 << 20
-	b := &browser{TB: t, conn: conn}
+	b := &browser{TB: t, conn: conn, sent: map[string]bool{}}
 	t.Cleanup(func() {
 		b.session = ""
 		if err := b.try("Browser.close", nil, nil); err != nil {
@@ -192,6 +193,7 @@ func (b *browser) leave(by func()) {
 	b.eval("window.old = true")
 	by()
 	b.until("!window.old && document.readyState == 'complete'")
+	b.inspect()
 }
 
 // until waits for an expression to be true. While a page goes and another comes, there may be nobody to ask.
@@ -217,6 +219,9 @@ func (b *browser) fill(selector, value string) {
 
 func (b *browser) press(selector string) {
 	b.Helper()
+	if form := b.eval(fmt.Sprintf("(e => e.form ? %s(e) : '')(document.querySelector(%q))", formKind, selector)); form != "" {
+		b.sent[form] = true
+	}
 	b.leave(func() { b.eval(fmt.Sprintf("document.querySelector(%q).click()", selector)) })
 }
 

@@ -53,11 +53,21 @@ func TestConsole(t *testing.T) {
 		photograph(b, at, dir)
 		return
 	}
-	t.Run("redis", func(t *testing.T) { b.TB = t; testRedis(b) })
-	t.Run("memcached", func(t *testing.T) { b.TB = t; testMemcached(b) })
-	t.Run("login", func(t *testing.T) { b.TB = t; testLogin(b) })
-	t.Run("service", func(t *testing.T) { b.TB = t; testService(b) })
-	b.TB = t
+	parts, passed := []struct {
+		name string
+		run  func(*browser)
+	}{{"redis", testRedis}, {"memcached", testMemcached}, {"login", testLogin}, {"service", testService}}, 0
+	for _, part := range parts {
+		t.Run(part.name, func(t *testing.T) {
+			b.TB = t
+			if part.run(b); !t.Failed() {
+				passed++
+			}
+		})
+	}
+	if b.TB = t; passed == len(parts) { // -run may have selected only some
+		b.sentAll()
+	}
 }
 
 func testRedis(b *browser) {
@@ -77,11 +87,11 @@ func testRedis(b *browser) {
 	}
 
 	b.open(strings.TrimSuffix(at, "console/")) // leads to the console
-	b.sees("Overview", "Memory", "Hit rate", "Evictions and expirations", "Latency", "primary")
+	b.sees("Overview", "Memory", "Hit rate", "Evictions and expirations", "Latency", "primary", "Version\ncachesrv ")
 	b.press("main form button")
 	b.sees("BGSAVE", "Background saving started")
 	b.open(at + "?span=day")
-	b.sees("Last hour")
+	b.sees("Last hour", "No data yet") // the first point of the day needs four minutes
 
 	b.open(at + "keys")
 	b.sees("user:", "queue", `bin:\x00\xff"'`, "page:"+evil)
@@ -123,7 +133,7 @@ func testRedis(b *browser) {
 
 	c.Do("rpush", "queue", "first", "second") // anew: the console's own requests, more of them the longer it takes, push others out of the log
 	b.open(at + "slow")
-	b.sees("rpush queue first second", "the-test")
+	b.sees("queue\trpush queue first second", "the-test")
 	c.Do("config", "set", "slowlog-log-slower-than", "-1")
 	b.press("main form button")
 	b.sees("The log is empty", "No slow commands logged")
@@ -135,8 +145,10 @@ func testRedis(b *browser) {
 	b.press("main form button")
 	b.sees("The log is empty", "No large replies logged")
 
-	b.open(at + "settings?find=policy")
-	b.sees("maxmemory-policy", "noeviction")
+	b.open(at + "settings")
+	b.sees("Persistence", "lazyfree-lazy-expire no effect", "socket-mark-id not supported")
+	b.search("policy", "maxmemory-policy", "lazyfree-lazy-expire")
+	b.sees("Memory", "noeviction")
 	b.press("td a[href*='maxmemory-policy']")
 	b.fill("[name=value]", "allkeys-lru")
 	b.press("main form button")
@@ -165,9 +177,10 @@ func testRedis(b *browser) {
 
 	b.open(at + "clients")
 	b.sees("the-test", "127.0.0.1:")
-	b.eval("for (const r of document.querySelectorAll('tbody tr')) if (!r.innerText.includes('the-test')) r.remove()") // the page's own connections
-	b.press("tbody button")
-	b.sees("Connection closed")
+	if strings.Contains(b.text(), "client list") {
+		b.Error("the page's own connection is listed")
+	}
+	b.send("the-test: Close", "Connection closed")
 	c.ExpectClosed()
 	b.clean()
 }
@@ -192,9 +205,12 @@ func testMemcached(b *browser) {
 	b.open(at + "top")
 	b.sees("Memory by prefix", "Largest keys", "other")
 	b.open(at + "clients")
-	b.sees("conn_listening", "tcp:127.0.0.1")
+	b.sees("conn_read", "tcp:127.0.0.1")
+	if text := b.text(); strings.Contains(text, "conn_listening") || strings.Contains(text, "conn_parse_cmd") {
+		b.Error("a listener or the page's own connection is listed:", text)
+	}
 	b.open(at + "settings")
-	b.sees("item_size_max", "1048576")
+	b.sees("item_size_max", "1048576", "Memory", "growth_factor no effect")
 	b.open(at + "line")
 	b.fill("#line", "set a 0 0 5\nhello\nget a")
 	b.press("main form button")

@@ -20,7 +20,7 @@ type backend interface {
 
 	clients() (table, error)
 	endClient(id string) error
-	noted(log string) (table, error) // the latest commands in one of commandLogs
+	noted(log string) ([]logEntry, error) // the latest commands in one of commandLogs
 	forget(log string) error
 
 	top() ([]string, error) // lines of the report on keys

@@ -6,6 +6,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/engine/console/page"
 )
 
@@ -184,7 +185,8 @@ var facts = map[string][]fact{
 			return outcome(r, "aof_last_write_status", "on")
 		}},
 		{"Resident memory", func(r reading) string { return orNone(page.Bytes, r.sum("memory_used_rss_bytes")) }},
-		{"Version", func(r reading) string { return r.label("instance_info", "redis_version") }},
+		{"Version", ownVersion},
+		{"Compatible with", func(r reading) string { return "Redis " + r.label("instance_info", "redis_version") }},
 	},
 	"memcached": {
 		{"Uptime", seconds("uptime_seconds")},
@@ -192,9 +194,12 @@ var facts = map[string][]fact{
 		{"Total evictions", count("items_evicted_total")},
 		{"Total items stored", count("items_total")},
 		{"Connection limit", count("max_connections")},
-		{"Version", func(r reading) string { return r.label("version", "version") }},
+		{"Version", ownVersion},
+		{"Compatible with", func(reading) string { return "memcached " + config.MemcachedVersion }},
 	},
 }
+
+func ownVersion(reading) string { return "cachesrv " + config.Version }
 
 func zeroed(n float64) float64 {
 	if math.IsNaN(n) {

@@ -44,13 +44,14 @@ type Console struct {
 	throttle *page.Throttle
 	history  *history
 	handler  http.Handler
+	remote   *Remote // set in the Console of one embedded page, which has only this and a part of its Subject
 }
 
 // New returns a console, which records the history of the server's metrics until Close.
 func New(of Subject, log hclog.Logger) *Console {
 	log = log.Named("console")
 	c := &Console{of: of, logins: &page.Sessions[account]{Cookie: "console-" + of.Engine, Path: Base, Now: time.Now}}
-	c.frame = page.NewFrame(Base, pages, template.FuncMap{"quote": quote, "short": short}, log)
+	c.frame = newFrame(log)
 	c.throttle = page.NewThrottle(log)
 	c.history = newHistory(of.Samples, charts[of.Engine])
 	routes := http.NewServeMux()
@@ -76,6 +77,10 @@ func New(of Subject, log hclog.Logger) *Console {
 	c.handler = page.Guard(routes)
 	engine.Go("console", log, c.history.record)
 	return c
+}
+
+func newFrame(log hclog.Logger) *page.Frame {
+	return page.NewFrame(Base, pages, template.FuncMap{"quote": quote, "short": short}, log)
 }
 
 func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) { c.handler.ServeHTTP(w, r) }
@@ -110,25 +115,31 @@ func (c *Console) visited(run func(*visit) (shown, error)) http.HandlerFunc {
 			return
 		}
 		v := &visit{Console: c, w: w, r: r, by: by}
-		defer func() {
-			if v.at != nil {
-				v.at.close()
-			}
-		}()
+		defer v.close()
 		s, err := run(v)
-		var p problem
-		switch {
-		case err == nil:
-			v.show(s.page, s.view)
-		case errors.Is(err, errLogin):
+		if errors.Is(err, errLogin) {
 			c.logins.End(w, r)
 			c.askLogin(w, r, "")
-		case errors.As(err, &p):
-			v.show("problem", page.View{Title: "Request failed", Problem: p.text, Status: p.status})
-		default:
-			v.show("problem", page.View{Title: "Request failed", Problem: sentence(err), Status: http.StatusBadGateway})
+			return
 		}
+		if err != nil {
+			s = failure(err)
+		}
+		v.show(s.page, s.view)
 	}
+}
+
+func (v *visit) close() {
+	if v.at != nil {
+		v.at.close()
+	}
+}
+
+// failure returns the page for an error.
+func failure(err error) shown {
+	p := problem{http.StatusBadGateway, sentence(err)}
+	errors.As(err, &p)
+	return shown{"problem", page.View{Title: "Request failed", Problem: p.text, Status: p.status}}
 }
 
 // server returns a connection to the server as the user of the page.
@@ -146,7 +157,10 @@ func (v *visit) server() (backend, error) {
 // requestTimeout bounds all commands of one page request.
 const requestTimeout = 20 * time.Second
 
-func (c *Console) connect(r *http.Request, by account) (backend, error) {
+func (c *Console) dial(r *http.Request) (net.Conn, error) {
+	if c.remote != nil {
+		return c.remote.Dial()
+	}
 	peer, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil {
 		return nil, err
@@ -155,7 +169,11 @@ func (c *Console) connect(r *http.Request, by account) (backend, error) {
 	if at == nil {
 		at = &net.TCPAddr{}
 	}
-	conn, err := c.of.Dial(netip.AddrPortFrom(peer.Addr().Unmap(), peer.Port()), at)
+	return c.of.Dial(netip.AddrPortFrom(peer.Addr().Unmap(), peer.Port()), at)
+}
+
+func (c *Console) connect(r *http.Request, by account) (backend, error) {
+	conn, err := c.dial(r)
 	if err != nil {
 		return nil, err
 	}
@@ -172,6 +190,9 @@ func (c *Console) connect(r *http.Request, by account) (backend, error) {
 			s.close()
 			return nil, err
 		}
+	}
+	if node, is := s.(*redisServer); is && c.remote != nil && c.remote.Cluster {
+		_, _ = node.do("READONLY") // lets a replica serve its keys; a refusal or a failure shows in the next reply
 	}
 	return s, nil
 }

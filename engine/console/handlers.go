@@ -6,13 +6,11 @@ import (
 	"html/template"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/console/page"
 )
@@ -45,11 +43,10 @@ func with(run func(v *visit, at backend) (shown, error)) func(*visit) (shown, er
 }
 
 type overviewPage struct {
-	Day      bool
-	From, To string
-	Facts    [][2]string
-	Charts   []page.Chart
-	Save     bool
+	Day    bool
+	Facts  [][2]string
+	Charts []page.Chart
+	Save   bool
 }
 
 func (v *visit) overview() (shown, error) {
@@ -60,13 +57,6 @@ func (v *visit) overview() (shown, error) {
 		}
 	}
 	past, from, to := v.history.past(data.Day)
-	if past != nil {
-		format := "15:04:05"
-		if data.Day {
-			format = "Jan 2 15:04"
-		}
-		data.From, data.To = from.Format(format), to.Format(format)
-	}
 	for _, p := range charts[v.of.Engine] {
 		var lines []page.Series
 		for _, f := range p.figures {
@@ -76,7 +66,7 @@ func (v *visit) overview() (shown, error) {
 			}
 			lines = append(lines, s)
 		}
-		data.Charts = append(data.Charts, page.Draw(p.title, p.unit, p.full, lines...))
+		data.Charts = append(data.Charts, page.Draw(p.title, p.unit, p.full, lines...).Over(from, to))
 	}
 	return shows("overview", "Overview", data), nil
 }
@@ -231,20 +221,22 @@ func (v *visit) endClient(at backend) (shown, error) {
 // commandLog is one of the server's logs of slow or large commands.
 type commandLog struct {
 	ID, Name string
+	Amount   string // the name of what it measures
 	None     string // the message for an empty log
 	Setting  string // the setting with its threshold
 }
 
 var commandLogs = []commandLog{
-	{"slow", "Slow commands", "No slow commands logged.", "slowlog-log-slower-than"},
-	{"large-request", "Large requests", "No large requests logged.", "commandlog-request-larger-than"},
-	{"large-reply", "Large replies", "No large replies logged.", "commandlog-reply-larger-than"},
+	{"slow", "Slow commands", "Duration", "No slow commands logged.", "slowlog-log-slower-than"},
+	{"large-request", "Large requests", "Size", "No large requests logged.", "commandlog-request-larger-than"},
+	{"large-reply", "Large replies", "Size", "No large replies logged.", "commandlog-reply-larger-than"},
 }
 
 type notedPage struct {
-	tablePage
-	Log  commandLog
-	Logs []commandLog
+	Entries []logEntry
+	Left    int // entries that are not shown
+	Log     commandLog
+	Logs    []commandLog
 }
 
 // log returns the command log that the URL names, or the first.
@@ -255,8 +247,13 @@ func (v *visit) log() commandLog {
 
 func (v *visit) noted(at backend) (shown, error) {
 	log := v.log()
-	t, err := at.noted(log.ID)
-	return shows("slow", "Slow log", notedPage{cut(t), log, commandLogs}), err
+	entries, err := at.noted(log.ID)
+	n := 0
+	for bytes := 0; n < len(entries) && bytes < maxPageBytes; n++ {
+		const markup, keyCopies = 300, 4 // a key is also in its link, escaped
+		bytes += markup + len(template.HTMLEscapeString(entries[n].Command+entries[n].Name)) + keyCopies*len(entries[n].Key)
+	}
+	return shows("slow", "Slow log", notedPage{entries[:n], len(entries) - n, log, commandLogs}), err
 }
 
 func (v *visit) forgetNoted(at backend) (shown, error) {
@@ -265,74 +262,6 @@ func (v *visit) forgetNoted(at backend) (shown, error) {
 	}
 	v.done = "The log is empty."
 	return v.noted(at)
-}
-
-type settingsPage struct {
-	Find  string
-	List  []settingRow
-	Redis bool
-}
-
-type settingRow struct {
-	Name, Value, Doc string
-	Live, Secret     bool
-	Choices          []string
-}
-
-// markdown matches the markup in the descriptions of settings: code and links.
-var markdown = regexp.MustCompile("`([^`]*)`|\\[([^]]*)\\]\\([^)]*\\)")
-
-// rowOf adds the description of a setting to its value.
-func rowOf(name, value string) settingRow {
-	s := settingRow{Name: name, Value: value}
-	if r := config.Find(name); r != nil {
-		s.Value, s.Doc, s.Live, s.Secret, s.Choices = r.Show(value), markdown.ReplaceAllString(r.Doc, "$1$2"), r.Changeable(), r.Secret, r.Choices()
-		s.Secret = s.Secret || s.Value != value // the form must not send a masked URL back
-	}
-	return s
-}
-
-func (v *visit) settings(at backend) (shown, error) {
-	list, err := at.settings()
-	if err != nil {
-		return shown{}, err
-	}
-	data := settingsPage{Find: strings.TrimSpace(v.r.URL.Query().Get("find")), Redis: v.of.Engine == "redis"}
-	slices.SortFunc(list, func(a, b [2]string) int { return strings.Compare(a[0], b[0]) })
-	for _, pair := range list {
-		s := rowOf(pair[0], pair[1])
-		if !data.Redis { // memcached's names differ from those of our settings
-			s = settingRow{Name: pair[0], Value: pair[1]}
-		}
-		if strings.Contains(strings.ToLower(s.Name+" "+s.Doc), strings.ToLower(data.Find)) {
-			data.List = append(data.List, s)
-		}
-	}
-	return shows("settings", "Settings", data), nil
-}
-
-func (v *visit) setting(at backend) (shown, error) { return settingOf(at, v.r.URL.Query().Get("name")) }
-
-func settingOf(at backend, name string) (shown, error) {
-	list, err := at.settings()
-	if err != nil {
-		return shown{}, err
-	}
-	for _, pair := range list {
-		if pair[0] == name {
-			return shows("setting", "Setting", rowOf(pair[0], pair[1])).under("Settings"), nil
-		}
-	}
-	return shown{}, problem{http.StatusNotFound, "Unknown setting."}
-}
-
-func (v *visit) changeSetting(at backend) (shown, error) {
-	name := v.r.PostFormValue("name")
-	if err := at.set(name, v.r.PostFormValue("value")); err != nil {
-		return shown{}, problem{http.StatusBadRequest, sentence(err)}
-	}
-	v.done = "Setting applied. To keep it after a restart, run CONFIG REWRITE on the command line."
-	return settingOf(at, name)
 }
 
 type linePage struct {

@@ -10,6 +10,7 @@ import (
 	"io"
 	"net"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -208,6 +209,8 @@ func (s *memcachedServer) clients() (table, error) {
 			cells[3] = page.Span(time.Duration(n)*time.Second) + " ago"
 		}
 	}
+	// Neither listeners nor the connection that executes this request are clients.
+	t.Rows = slices.DeleteFunc(t.Rows, func(r row) bool { return r.Cells[2] == "conn_listening" || r.Cells[2] == "conn_parse_cmd" })
 	for i := range t.Rows {
 		t.Rows[i].ID = "" // they cannot be killed
 	}
@@ -226,11 +229,11 @@ func (s *memcachedServer) top() (lines []string, err error) {
 	return lines, err
 }
 
-func (s *memcachedServer) endClient(string) error         { return errMissing }
-func (s *memcachedServer) noted(string) (table, error)    { return table{}, errMissing }
-func (s *memcachedServer) forget(string) error            { return errMissing }
-func (s *memcachedServer) settings() ([][2]string, error) { return s.stats("settings") }
-func (s *memcachedServer) set(name, value string) error   { return errMissing }
+func (s *memcachedServer) endClient(string) error           { return errMissing }
+func (s *memcachedServer) noted(string) ([]logEntry, error) { return nil, errMissing }
+func (s *memcachedServer) forget(string) error              { return errMissing }
+func (s *memcachedServer) settings() ([][2]string, error)   { return s.stats("settings") }
+func (s *memcachedServer) set(name, value string) error     { return errMissing }
 
 // run sends the lines verbatim and half-closes, so the server answers every complete request and disconnects.
 func (s *memcachedServer) run(text string) string {

@@ -56,6 +56,9 @@ func (s *redisServer) all(commands [][]string) ([]reply, error) {
 
 // exchange sends requests and reads their replies. On an error it also returns the replies read so far.
 func (s *redisServer) exchange(out []byte, n int) (list []reply, err error) {
+	if n == 0 {
+		return nil, nil
+	}
 	if _, err := s.conn.Write(out); err != nil {
 		return nil, plain(err)
 	}
@@ -293,8 +296,12 @@ func (s *redisServer) expire(db int, key string, after time.Duration) error {
 
 func (s *redisServer) clients() (table, error) {
 	t := table{Columns: []string{"Address", "Command", "#Idle", "#Connected", "#Memory", "#Database", "@User", "@Name"}}
-	list, err := s.do("CLIENT", "LIST")
+	both, err := s.all([][]string{{"CLIENT", "ID"}, {"CLIENT", "LIST"}})
 	if err != nil {
+		return t, err
+	}
+	own, list := both[0].Text, both[1]
+	if err := errorOf(list); err != nil {
 		return t, err
 	}
 	for line := range strings.Lines(list.Text) {
@@ -302,6 +309,9 @@ func (s *redisServer) clients() (table, error) {
 		for _, word := range strings.Fields(line) {
 			name, value, _ := strings.Cut(word, "=")
 			is[name] = value
+		}
+		if is["id"] == own {
+			continue
 		}
 		seconds := func(name string) string {
 			n, _ := strconv.ParseInt(is[name], 10, 64)
@@ -315,43 +325,6 @@ func (s *redisServer) clients() (table, error) {
 
 func (s *redisServer) endClient(id string) error {
 	_, err := s.do("CLIENT", "KILL", "ID", id)
-	return err
-}
-
-// askLog queries one of commandLogs. A user's ACL may allow only SLOWLOG.
-func (s *redisServer) askLog(log string, words ...string) (reply, error) {
-	if log == "slow" {
-		return s.do(append([]string{"SLOWLOG"}, words...)...)
-	}
-	return s.do(append(append([]string{"COMMANDLOG"}, words...), log)...)
-}
-
-func (s *redisServer) noted(log string) (table, error) {
-	t, write := table{Columns: []string{"Time", "#Duration", "@Command", "Client", "@Name"}}, page.Micros
-	if log != "slow" {
-		t.Columns[1], write = "#Size", page.Bytes
-	}
-	list, err := s.askLog(log, "GET", "128")
-	if err != nil {
-		return t, err
-	}
-	for _, e := range list.List {
-		if len(e.List) < 6 {
-			continue
-		}
-		at, _ := strconv.ParseInt(e.List[1].Text, 10, 64)
-		much, _ := strconv.ParseFloat(e.List[2].Text, 64)
-		var words []string
-		for _, w := range e.List[3].List {
-			words = append(words, quote(short(w.Text)))
-		}
-		t.add(time.Unix(at, 0).Format("Jan 2 15:04:05"), write(much), strings.Join(words, " "), e.List[4].Text, e.List[5].Text)
-	}
-	return t, nil
-}
-
-func (s *redisServer) forget(log string) error {
-	_, err := s.askLog(log, "RESET")
 	return err
 }
 

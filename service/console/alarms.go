@@ -14,77 +14,127 @@ import (
 	"github.com/cachesrv/cachesrv/service/api/sns"
 )
 
-type alarmsPage struct {
-	Alarms        []alarmRow
-	Caches        [][2]string // form values and their labels
-	Measures      [][2]string
-	Topics        [][2]string
-	Subscriptions []sns.Subscription
-}
-
-type alarmRow struct {
-	Name, State, Of, When, Since, Reason string
-}
-
-// Bad reports whether the alarm needs attention.
-func (a alarmRow) Bad() bool { return a.State == states["ALARM"] }
-
 // states are the labels of alarm states.
 var states = map[string]string{"OK": "ok", "ALARM": "alarm", "INSUFFICIENT_DATA": "no data"}
 
 // measures are the common pairs of a statistic and a metric.
-var measures = [][2]string{
+var measures = []option{
 	{"Maximum DatabaseMemoryUsagePercentage", "Memory usage (%)"}, {"Maximum EngineCPUUtilization", "CPU utilization (%)"}, {"Sum Evictions", "Evictions per minute"}, {"Minimum CacheHitRate", "Hit rate (%)"},
 	{"Maximum ReplicationLag", "Replication lag (s)"}, {"Maximum CurrConnections", "Connections per node"}, {"Average GetTypeCmdsLatency", "Read latency (µs)"},
 }
 
 var signs = map[string]string{"GreaterThanThreshold": "above", "GreaterThanOrEqualToThreshold": "at or above", "LessThanThreshold": "below", "LessThanOrEqualToThreshold": "at or below"}
 
-func rowOf(a *cloudwatch.MetricAlarm) alarmRow {
-	row := alarmRow{Name: a.AlarmName, State: cmp.Or(states[a.StateValue], a.StateValue), Since: ago(a.StateTransitionedTimestamp), Reason: a.StateReason}
-	for _, d := range a.Dimensions {
-		row.Of = strings.TrimSpace(row.Of + " " + d.Value)
+func (v *visit) alarms() (*screen, error) {
+	alarms, err := v.alarmTable()
+	if err != nil {
+		return nil, err
 	}
-	what := cmp.Or(a.MetricName, "an expression")
-	if a.Threshold != nil && a.EvaluationPeriods != nil {
-		row.When = fmt.Sprintf("%s %s %v", what, signs[a.ComparisonOperator], *a.Threshold)
-		if a.Period != nil {
-			row.When += " for " + page.Span(time.Duration(*a.EvaluationPeriods**a.Period)*time.Second)
-		}
+	caches, err := v.summaries()
+	if err != nil {
+		return nil, err
 	}
-	return row
+	topics, notifications, err := v.notifications()
+	if err != nil {
+		return nil, err
+	}
+	s := &screen{Title: "Alarms", Search: true, Sections: []section{{Table: alarms, Live: 10}}}
+	if len(caches) > 0 {
+		s.Sections = append(s.Sections, forms(alarmForm(caches, topics)))
+	}
+	s.Sections = append(s.Sections, section{ID: "topics", Title: "Notifications", Table: notifications}, forms(topicForms(topics)...))
+	return s, nil
 }
 
-func (v *visit) alarms() error {
-	data := alarmsPage{Measures: measures}
-	alarms, err := ask[cloudwatch.DescribeAlarmsOutput](v, cloudwatch.Model.Version, "DescribeAlarms", "MaxRecords", "100")
+func (v *visit) alarmTable() (*table, error) {
+	out, err := ask[cloudwatch.DescribeAlarmsOutput](v, cloudwatch.Model.Version, "DescribeAlarms", "MaxRecords", "100")
 	if err != nil {
-		return err
+		return nil, err
 	}
-	for i := range alarms.MetricAlarms {
-		data.Alarms = append(data.Alarms, rowOf(&alarms.MetricAlarms[i]))
+	all := out.MetricAlarms
+	for out.NextToken != "" {
+		if out, err = ask[cloudwatch.DescribeAlarmsOutput](v, cloudwatch.Model.Version, "DescribeAlarms", "MaxRecords", "100", "NextToken", out.NextToken); err != nil {
+			return nil, err
+		}
+		all = append(all, out.MetricAlarms...)
 	}
-	list, err := v.summaries()
-	if err != nil {
-		return err
+	t := &table{Columns: []string{"Name", "State", "Cache", "Condition"}, Empty: "No alarms.", Limit: 200}
+	for i := range all {
+		a := &all[i]
+		var of []string
+		for _, d := range a.Dimensions {
+			of = append(of, d.Value)
+		}
+		state := status(cmp.Or(states[a.StateValue], a.StateValue)).noted(ago(a.StateTransitionedTimestamp))
+		t.add(prose(a.AlarmName), state, text(strings.Join(of, " ")), prose(conditionOf(a)).noted(a.StateReason)).Actions = []form{
+			removal(cloudwatch.Model.Version, "DeleteAlarms", "the alarm "+a.AlarmName, "AlarmNames.member.1", a.AlarmName),
+		}
 	}
-	for _, c := range list {
-		data.Caches = append(data.Caches, [2]string{c.dimension() + "/" + c.ID, c.ID})
+	return t, nil
+}
+
+func conditionOf(a *cloudwatch.MetricAlarm) string {
+	if a.Threshold == nil || a.EvaluationPeriods == nil {
+		return ""
 	}
+	condition := fmt.Sprintf("%s %s %v", cmp.Or(a.MetricName, "an expression"), signs[a.ComparisonOperator], *a.Threshold)
+	if a.Period != nil {
+		condition += " for " + page.Span(time.Duration(*a.EvaluationPeriods**a.Period)*time.Second)
+	}
+	return condition
+}
+
+func alarmForm(caches []summary, topics []option) form {
+	target := choice("Cache", "Cache")
+	for _, c := range caches {
+		target.Options = append(target.Options, option{c.dimension() + "/" + c.ID, c.ID})
+	}
+	return form{Title: "Create an alarm", Version: cloudwatch.Model.Version, Action: "PutMetricAlarm", Hidden: []string{"Namespace", "AWS/ElastiCache", "Period", "60"}, Button: "Create alarm", Fields: []field{
+		input("AlarmName", "Name"), target, choice("Measure", "Metric", measures...),
+		choice("ComparisonOperator", "Comparison", option{"GreaterThanThreshold", "above"}, option{"LessThanThreshold", "below"}),
+		{Name: "Threshold", Label: "Threshold", Type: "number", Step: "any", Required: true},
+		counter("EvaluationPeriods", "Duration (minutes)", 5, 1, 1440),
+		choice("AlarmActions.member.1", "Notify topic", append([]option{{"", "none"}}, topics...)...),
+	}}
+}
+
+// notifications returns the topics, and a table of them and their subscriptions.
+func (v *visit) notifications() (options []option, t *table, err error) {
 	topics, err := ask[sns.ListTopicsOutput](v, sns.Model.Version, "ListTopics")
 	if err != nil {
-		return err
-	}
-	for _, t := range topics.Topics {
-		data.Topics = append(data.Topics, [2]string{t.TopicArn, t.TopicArn[strings.LastIndexByte(t.TopicArn, ':')+1:]})
+		return nil, nil, err
 	}
 	subscriptions, err := ask[sns.ListSubscriptionsOutput](v, sns.Model.Version, "ListSubscriptions")
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
-	data.Subscriptions = subscriptions.Subscriptions
-	v.show("alarms", page.View{Title: "Alarms", Data: data})
-	return nil
+	t = &table{Columns: []string{"Topic", "Subscriber"}, Empty: "No topics."}
+	for _, topic := range topics.Topics {
+		name, before := topic.TopicArn[strings.LastIndexByte(topic.TopicArn, ':')+1:], len(t.Rows)
+		options = append(options, option{topic.TopicArn, name})
+		for _, s := range subscriptions.Subscriptions {
+			if s.TopicArn == topic.TopicArn {
+				remove := removal(sns.Model.Version, "Unsubscribe", "the subscription of "+s.Endpoint, "SubscriptionArn", s.SubscriptionArn)
+				remove.Button = "Unsubscribe"
+				t.add(prose(name), prose(s.Endpoint)).Actions = []form{remove}
+			}
+		}
+		if len(t.Rows) == before {
+			t.add(prose(name), cell{Text: "none", Class: "soft"}).Actions = []form{removal(sns.Model.Version, "DeleteTopic", "the topic "+name, "TopicArn", topic.TopicArn)}
+		}
+	}
+	return options, t, nil
+}
+
+func topicForms(topics []option) []form {
+	list := []form{{Title: "Create a topic", Version: sns.Model.Version, Action: "CreateTopic", Fields: []field{input("Name", "Name")}, Button: "Create topic"}}
+	if len(topics) == 0 {
+		return list
+	}
+	return append(list, form{
+		Title: "Subscribe to a topic", About: "The endpoint must be listed in the file “subscribers” in the service directory.", Version: sns.Model.Version, Action: "Subscribe", Button: "Subscribe",
+		Fields: []field{choice("TopicArn", "Topic", topics...), choice("Protocol", "Protocol", optionsOf("https", "http", "email")...), input("Endpoint", "URL or email address")},
+	})
 }
 
 // unfold converts the alarm form into members of PutMetricAlarm.

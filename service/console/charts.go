@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"regexp"
+	"slices"
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine/console/page"
@@ -34,7 +35,7 @@ var (
 var (
 	memory    = chartSpec{"Memory, fullest node", inPercent, 100, []line{{"", "mDatabaseMemoryUsagePercentage"}}}
 	removed   = chartSpec{"Evictions and expirations", aSecond, 1, []line{{"evicted", "sEvictions/PERIOD(sEvictions)"}, {"expired", "sReclaimed/PERIOD(sReclaimed)"}}}
-	clients   = chartSpec{"Connections", inCounts, 5, []line{{"", "60*sCurrConnections/PERIOD(sCurrConnections)"}}}
+	clients   = chartSpec{"Clients", inCounts, 5, []line{{"", "60*sCurrConnections/PERIOD(sCurrConnections)"}}}
 	network   = chartSpec{"Network", bytesIn, 1024, []line{{"out", "sNetworkBytesOut/PERIOD(sNetworkBytesOut)"}, {"in", "sNetworkBytesIn/PERIOD(sNetworkBytesIn)"}}}
 	processor = chartSpec{"CPU, busiest node", inPercent, 10, []line{{"", "mEngineCPUUtilization"}}}
 )
@@ -68,15 +69,29 @@ type past struct {
 	period int // seconds
 }
 
-var pasts = []past{{"3 hours", 3 * time.Hour, 60}, {"day", 24 * time.Hour, 300}, {"week", 7 * 24 * time.Hour, 1800}}
+var pasts = []past{{"hour", time.Hour, 60}, {"3 hours", 3 * time.Hour, 60}, {"day", 24 * time.Hour, 300}, {"week", 7 * 24 * time.Hour, 1800}}
+
+// metricsSection has the charts of a cache for the time range that the query names.
+func (v *visit) metricsSection(c *cache) (part section, err error) {
+	chosen := pasts[max(0, slices.IndexFunc(pasts, func(p past) bool { return p.Name == v.query.Get("past") }))]
+	part = section{Title: "Metrics (UTC)", ID: "metrics", Live: 30}
+	for _, p := range pasts {
+		part.Choices = append(part.Choices, page.Tab{Name: "Last " + p.Name, URL: link("cache", "kind", c.Kind, "id", c.ID, "past", p.Name), Current: p == chosen})
+	}
+	part.Charts, err = v.charts(c.dimension(), c.ID, c.Engine == memcached, chosen)
+	if !slices.ContainsFunc(part.Charts, func(c page.Chart) bool { return !c.Empty }) {
+		part.About = "Metrics are recorded every minute. The first values of a new cache appear within two minutes."
+	}
+	return part, err
+}
 
 // charts queries all metrics of a cache, identified by its CloudWatch dimension, in one request.
-func (v *visit) charts(dimension, id string, memcached bool, p past) ([]page.Chart, error) {
+func (v *visit) charts(dimension, id string, isMemcached bool, p past) ([]page.Chart, error) {
 	// An incomplete period would look like a drop.
 	to := time.Now().UTC().Add(-5 * time.Second).Truncate(time.Duration(p.period) * time.Second)
 	in := &cloudwatch.GetMetricDataInput{StartTime: to.Add(-p.length), EndTime: to, ScanBy: "TimestampAscending"}
 	asked := map[string]bool{}
-	for _, one := range chartSpecs[memcached] {
+	for _, one := range chartSpecs[isMemcached] {
 		for _, l := range one.lines {
 			for _, m := range metricName.FindAllStringSubmatch(l.of, -1) {
 				if asked[m[0]] {
@@ -96,7 +111,7 @@ func (v *visit) charts(dimension, id string, memcached bool, p past) ([]page.Cha
 	}
 	var all []page.Chart
 	results := out.MetricDataResults
-	for _, one := range chartSpecs[memcached] {
+	for _, one := range chartSpecs[isMemcached] {
 		var lines []page.Series
 		for _, l := range one.lines {
 			values := make([]float64, int(p.length.Seconds())/p.period)
@@ -108,7 +123,7 @@ func (v *visit) charts(dimension, id string, memcached bool, p past) ([]page.Cha
 			}
 			lines, results = append(lines, page.Series{Name: l.name, Values: values}), results[1:]
 		}
-		all = append(all, page.Draw(one.title, one.unit, one.full, lines...))
+		all = append(all, page.Draw(one.title, one.unit, one.full, lines...).Over(in.StartTime, to.Add(-time.Duration(p.period)*time.Second)))
 	}
 	return all, nil
 }

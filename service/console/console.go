@@ -1,20 +1,19 @@
-// Package console is the service's web console. It uses only API actions, so the same validation applies. The fields of
-// a form are named after the members of an action.
+// Console: authentication, and the handling that all pages share.
+
 package console
 
 import (
-	"context"
+	"cmp"
 	"crypto/subtle"
 	"embed"
 	"errors"
-	"html/template"
 	"net/http"
 	"net/url"
-	"strings"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
+	server "github.com/cachesrv/cachesrv/engine/console"
 	"github.com/cachesrv/cachesrv/engine/console/page"
 	"github.com/cachesrv/cachesrv/service/api"
 	"github.com/cachesrv/cachesrv/service/metrics"
@@ -30,44 +29,42 @@ var pages embed.FS
 type Console struct {
 	api      *api.Server
 	latest   func() map[string]metrics.Glance
+	nodes    Nodes
 	keys     map[string]string
+	menu     []page.Link
 	frame    *page.Frame
 	logins   *page.Sessions[string] // the access key
 	throttle *page.Throttle
+	embedded *server.Embedded
 	handler  http.Handler
 }
 
 // New returns the console. latest returns the recent metrics of each cache by its CloudWatch name. keys are the API's
 // secrets by access key; without any, only local clients are admitted.
 func New(of *api.Server, latest func() map[string]metrics.Glance, keys map[string]string, log hclog.Logger) *Console {
-	c := &Console{api: of, latest: latest, keys: keys, logins: &page.Sessions[string]{Cookie: "console-service", Path: Base, Now: time.Now}}
-	c.frame = page.NewFrame(Base, pages, template.FuncMap{"ago": ago}, log.Named("console"))
-	c.throttle = page.NewThrottle(log.Named("console"))
-	routes := http.NewServeMux()
-	c.frame.Static(routes)
-	for path, show := range map[string]func(*visit) error{
-		"/{$}": (*visit).caches, "/cache": (*visit).cache, "/create": (*visit).create, "/backups": (*visit).backups, "/alarms": (*visit).alarms, "/events": (*visit).events, "/hosts": (*visit).hosts,
-		"/": func(*visit) error { return errNoPage },
-	} {
-		routes.HandleFunc("GET "+Base+path, c.visited(show))
-		routes.HandleFunc("POST "+Base+path, c.visited(func(v *visit) error {
-			made, err := v.act()
-			if err != nil {
-				v.problem = errorMessage(err)
-			}
-			if made {
-				return v.caches()
-			}
-			return show(v)
-		}))
+	log = log.Named("console")
+	c := &Console{api: of, latest: latest, keys: keys, menu: menuOf(routes()), frame: page.NewFrame(Base, pages, nil, log), throttle: page.NewThrottle(log)}
+	c.logins = &page.Sessions[string]{Cookie: "console-service", Path: Base, Now: time.Now}
+	c.embedded = server.NewEmbedded(Base, log)
+	mux := http.NewServeMux()
+	c.frame.Static(mux)
+	handle := func(pattern string, serve func(*visit) error) {
+		mux.HandleFunc("GET "+Base+"/"+pattern, c.visited(serve))
+		mux.HandleFunc("POST "+Base+"/"+pattern, c.visited(serve))
 	}
-	routes.HandleFunc("GET "+Base+"/login", func(w http.ResponseWriter, r *http.Request) { c.askLogin(w, http.StatusOK, "") })
-	routes.HandleFunc("POST "+Base+"/login", c.logIn)
-	routes.HandleFunc("POST "+Base+"/logout", func(w http.ResponseWriter, r *http.Request) {
+	for _, r := range routes() {
+		handle(cmp.Or(r.path, "{$}"), func(v *visit) error { return v.serve(r) })
+	}
+	handle(dataPattern, (*visit).data)
+	handle("", func(*visit) error { return errNoPage })
+	mux.HandleFunc("GET "+Base+"/login", func(w http.ResponseWriter, r *http.Request) { c.askLogin(w, http.StatusOK, "") })
+	mux.HandleFunc("POST "+Base+"/login", c.logIn)
+	mux.HandleFunc("POST "+Base+"/logout", func(w http.ResponseWriter, r *http.Request) {
 		c.logins.End(w, r)
+		c.embedded.LogOut(w, r)
 		http.Redirect(w, r, Base+"/", http.StatusSeeOther)
 	})
-	c.handler = page.Guard(routes)
+	c.handler = page.Guard(mux)
 	return c
 }
 
@@ -78,26 +75,72 @@ type visit struct {
 	*Console
 	w             http.ResponseWriter
 	r             *http.Request
+	query         url.Values
 	by            string
+	url           string // the address that the browser shows after a POST
 	done, problem string
+	generated     string // the password of the cache that this request has created
 }
 
 var errNoPage = errors.New("Page not found.") //nolint:staticcheck // it is shown as it is
 
 // visited wraps a page's handler with the API's authentication.
-func (c *Console) visited(show func(*visit) error) http.HandlerFunc {
+func (c *Console) visited(serve func(*visit) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		by, in := c.logins.Find(r)
 		if !in && (len(c.keys) > 0 || !page.FromHere(r)) {
 			c.askLogin(w, http.StatusUnauthorized, "")
 			return
 		}
-		v := &visit{Console: c, w: w, r: r, by: by}
-		if err := show(v); err != nil {
+		r = r.WithContext(c.api.WithCaller(r.Context(), r, by))
+		v := &visit{Console: c, w: w, r: r, query: r.URL.Query(), by: by}
+		if err := serve(v); err != nil {
 			v.problem = errorMessage(err)
 			v.show("problem", page.View{Title: "Request failed", Status: http.StatusNotFound})
 		}
 	}
+}
+
+// serve performs the actions of a form, if one was sent, and shows the page.
+func (v *visit) serve(r route) error {
+	show := r.show
+	if v.r.Method == http.MethodPost {
+		v.url = v.r.URL.RequestURI()
+		next, err := v.submit()
+		if err != nil {
+			v.problem = errorMessage(err)
+		} else if next != nil {
+			show, r.menu = next, "Caches"
+		}
+	}
+	s, err := show(v)
+	if err != nil {
+		return err
+	}
+	v.complete(s)
+	v.show("screen", page.View{Title: s.Title, Here: r.menu, Heading: s.Heading, Data: s})
+	return nil
+}
+
+// moveTo makes the rest of the visit one of another page, whose address the browser will show.
+func (v *visit) moveTo(path string, query ...string) {
+	v.url, v.query = link(path, query...), valuesOf(query)
+}
+
+// link returns the address of a page. query has alternating names and values.
+func link(path string, query ...string) string {
+	if len(query) == 0 {
+		return Base + "/" + path
+	}
+	return Base + "/" + path + "?" + valuesOf(query).Encode()
+}
+
+func valuesOf(pairs []string) url.Values {
+	values := url.Values{}
+	for i := 0; i+1 < len(pairs); i += 2 {
+		values.Set(pairs[i], pairs[i+1])
+	}
+	return values
 }
 
 func (c *Console) askLogin(w http.ResponseWriter, status int, problem string) {
@@ -124,96 +167,10 @@ func (c *Console) logIn(w http.ResponseWriter, r *http.Request) {
 }
 
 func (v *visit) show(name string, view page.View) {
-	view.Of, view.User, view.Done, view.Problem = "cachesrv", v.by, v.done, v.problem
-	view.Menu = []page.Link{{Path: "", Name: "Caches"}, {Path: "create", Name: "Create"}, {Path: "backups", Name: "Backups"}, {Path: "alarms", Name: "Alarms"}, {Path: "events", Name: "Events"}, {Path: "hosts", Name: "Hosts"}}
-	if view.Here == "" {
-		view.Here = view.Title
-	}
+	view.Of, view.User, view.Menu, view.URL, view.Done, view.Problem = "cachesrv", v.by, v.menu, v.url, v.done, v.problem
+	view.Warning = api.CallerOf(v.r.Context()).Warning()
 	if view.Status == 0 && v.problem != "" {
 		view.Status = http.StatusBadRequest
 	}
 	v.frame.Show(v.w, name, view)
-}
-
-// errorMessage returns an error's message without its code.
-func errorMessage(err error) string {
-	var e *api.Error
-	if errors.As(err, &e) {
-		return e.Message
-	}
-	return err.Error()
-}
-
-// describeTimeout limits how long a page waits for a cache that is being created. The page refreshes soon anyway.
-const describeTimeout = 50 * time.Millisecond
-
-// ask performs a read-only action. An empty version selects ElastiCache.
-func ask[Out any](v *visit, version, action string, members ...string) (*Out, error) {
-	form := url.Values{}
-	for i := 0; i+1 < len(members); i += 2 {
-		form.Set(members[i], members[i+1])
-	}
-	ctx, cancel := context.WithTimeout(v.r.Context(), describeTimeout)
-	defer cancel()
-	return outputOf[Out](v.api.Do(ctx, version, action, form))
-}
-
-// call is like ask, with a decoded input.
-func call[Out any](v *visit, version, action string, in any) (*Out, error) {
-	return outputOf[Out](v.api.Call(v.r.Context(), version, action, in))
-}
-
-func outputOf[Out any](out any, err error) (*Out, error) {
-	if err != nil {
-		return nil, err
-	}
-	return out.(*Out), nil
-}
-
-// act performs the actions of a form, and passes each the non-empty fields that it accepts. made is true if a cache was
-// created or deleted, so that the list of caches is to be shown.
-func (v *visit) act() (made bool, err error) {
-	if err := v.r.ParseForm(); err != nil {
-		return false, err
-	}
-	form := url.Values{}
-	for name, values := range v.r.PostForm {
-		if value := strings.TrimSpace(values[len(values)-1]); value != "" {
-			form.Set(name, value)
-		}
-	}
-	unfold(form)
-	version, actions := form.Get("Version"), v.r.PostForm["Action"]
-	form.Del("Action")
-	form.Del("Version")
-	if len(actions) == 0 {
-		actions = []string{""} // the API validates it
-	}
-	for _, action := range actions {
-		action, members := resize(action, form), form
-		if len(actions) > 1 {
-			members = v.api.Members(version, action, form)
-		}
-		// A change continues if the browser disconnects.
-		if _, err := v.api.Do(context.WithoutCancel(v.r.Context()), version, action, members); err != nil {
-			return false, err
-		}
-		if v.done = did[action]; v.done == "" {
-			v.done = "Done."
-		}
-	}
-	return strings.HasPrefix(v.done, "The cache is being"), nil
-}
-
-// did describes the completed or started action.
-var did = map[string]string{
-	"CreateReplicationGroup": "The cache is being created.", "CreateCacheCluster": "The cache is being created.",
-	"DeleteReplicationGroup": "The cache is being deleted.", "DeleteCacheCluster": "The cache is being deleted.",
-	"ModifyReplicationGroup": "Modification started.", "ModifyCacheCluster": "Modification started.",
-	"ModifyReplicationGroupShardConfiguration": "Modification started.", "IncreaseReplicaCount": "Modification started.", "DecreaseReplicaCount": "Modification started.",
-	"TestFailover": "Failover test started: a replica replaces the primary.", "CreateSnapshot": "Backup started.", "DeleteSnapshot": "Backup deleted.",
-	"RestoreReplicationGroupToPointInTime": "Restore started.",
-	"PutScalingPolicy":                     "Auto scaling enabled.", "DeregisterScalableTarget": "Auto scaling disabled.",
-	"PutMetricAlarm": "Alarm saved. It is evaluated every minute.", "DeleteAlarms": "Alarm deleted.",
-	"CreateTopic": "Topic created.", "Subscribe": "Subscription created.", "Unsubscribe": "Subscription removed.", "DeleteTopic": "Topic deleted.",
 }

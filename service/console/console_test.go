@@ -41,6 +41,12 @@ func many(t testing.TB, made *api.CreateReplicationGroupInput) *api.Server {
 		"DescribeEvents": api.Handle(func(context.Context, *api.DescribeEventsInput) (*api.DescribeEventsOutput, error) {
 			return &api.DescribeEventsOutput{Events: []api.Event{{SourceIdentifier: "cache-with-a-name-007", Message: "<b>it is made</b>"}}}, nil
 		}),
+		"DescribeSnapshots":            empty[api.DescribeSnapshotsInput, api.DescribeSnapshotsOutput](),
+		"DescribeAllowedNetworks":      empty[api.DescribeAllowedNetworksInput, api.DescribeAllowedNetworksOutput](),
+		"DescribeCacheSubnetGroups":    empty[api.DescribeCacheSubnetGroupsInput, api.DescribeCacheSubnetGroupsOutput](),
+		"DescribeCacheParameterGroups": empty[api.DescribeCacheParameterGroupsInput, api.DescribeCacheParameterGroupsOutput](),
+		"DescribeCacheEngineVersions":  empty[api.DescribeCacheEngineVersionsInput, api.DescribeCacheEngineVersionsOutput](),
+		"DescribeUserGroups":           empty[api.DescribeUserGroupsInput, api.DescribeUserGroupsOutput](),
 		"DescribeHosts": api.Handle(func(context.Context, *api.DescribeHostsInput) (*api.DescribeHostsOutput, error) {
 			return &api.DescribeHostsOutput{Hosts: []api.Host{{Address: "10.0.0.1:4567", Status: "silent", MemoryMB: new(4000), MemoryLeftMB: new(1234), CacheNodes: []api.HostCacheNode{{CacheClusterId: "a-node", CurrentRole: "primary"}}}}}, nil
 		}),
@@ -81,6 +87,10 @@ func many(t testing.TB, made *api.CreateReplicationGroupInput) *api.Server {
 			return &sns.ListSubscriptionsOutput{}, nil
 		}),
 	})
+}
+
+func empty[In, Out any]() api.Handler {
+	return api.Handle(func(context.Context, *In) (*Out, error) { return nil, nil })
 }
 
 // store has two minutes of 200 groups with two nodes each.
@@ -153,23 +163,30 @@ func TestPages(t *testing.T) {
 		has    string
 	}{
 		{"/", nil, 200, "cache-with-a-name-199"},
-		{"/", nil, 200, `<td class="n">50 %</td><td class="n">90 %</td>`},
+		{"/", nil, 200, `"Memory">50 %</td><td class="n" data-label="Hit rate">90 %</td>`},
+		{"/?find=NAME-19+redis", nil, 200, "cache-with-a-name-199"},
+		{"/?find=<nothing>", nil, 200, "Nothing matches “&lt;nothing&gt;”."},
+		{"/cache?kind=group&id=cache-with-a-name-007", nil, 200, "No data yet"},
+		{"/cache?kind=group&id=cache-with-a-name-007&tab=nosuch", nil, 404, "Page not found."},
+		{"/cache?kind=group&id=cache-with-a-name-007", url.Values{"Action": {"DeleteReplicationGroup"}, "_name": {"a"}, "_confirm": {"b"}}, 400, "does not match"},
 		{"/cache?kind=group&id=cache-with-a-name-007", nil, 200, `aria-label="Hit rate: 90 %"`},
-		{"/cache?kind=group&id=cache-with-a-name-007&past=week", nil, 200, "<b>week</b>"},
-		{"/cache?kind=group&id=cache-with-a-name-007", nil, 200, "&lt;i&gt;much to do&lt;/i&gt;"},
+		{"/cache?kind=group&id=cache-with-a-name-007&past=week", nil, 200, "<b>Last week</b>"},
+		{"/cache?kind=group&id=cache-with-a-name-007&tab=scaling", nil, 200, "&lt;i&gt;much to do&lt;/i&gt;"},
 		{"/cache?kind=group&id=cache-with-a-name-007", url.Values{"Version": {"2016-02-06"}, "Action": {"RegisterScalableTarget", "PutScalingPolicy"}, "ServiceNamespace": {"elasticache"}, "ResourceId": {"replication-group/a"},
 			"ScalableDimension": {"elasticache:replication-group:Replicas"}, "PolicyName": {"console"}, "MinCapacity": {"1"}, "MaxCapacity": {"4"}, "TargetTrackingScalingPolicyConfiguration.TargetValue": {"55"}}, 200, "Auto scaling enabled."},
 		{"/alarms", url.Values{"Version": {"2010-08-01"}, "Action": {"PutMetricAlarm"}, "AlarmName": {"<full>"}, "Namespace": {"AWS/ElastiCache"}, "Period": {"60"}, "Cache": {"ReplicationGroupId/cache-with-a-name-007"},
 			"Measure": {"Maximum DatabaseMemoryUsagePercentage"}, "ComparisonOperator": {"GreaterThanThreshold"}, "Threshold": {"90"}, "EvaluationPeriods": {"5"}, "AlarmActions.member.1": {""}}, 200, "&lt;full&gt;"},
 		{"/alarms", nil, 200, "DatabaseMemoryUsagePercentage above 90 for 5 min"},
 		{"/cache?kind=group&id=cache-with-a-name-007", nil, 200, "&lt;script&gt;alert(1)&lt;/script&gt;"},
-		{"/cache?kind=group&id=cache-with-a-name-007", nil, 200, "&lt;b&gt;it is made&lt;/b&gt;"},
+		{"/cache?kind=group&id=cache-with-a-name-007&tab=events", nil, 200, "&lt;b&gt;it is made&lt;/b&gt;"},
 		{"/cache?kind=group&id=nosuch", nil, 404, "Page not found."},
 		{"/events", nil, 200, "&lt;b&gt;it is made&lt;/b&gt;"},
 		{"/hosts", nil, 200, "1234 of 4000 MB free"},
 		{"/create", url.Values{"Action": {"CreateReplicationGroup"}, "ReplicationGroupId": {"taken"}, "ReplicationGroupDescription": {"d"}}, 400, "The name &lt;taken&gt; is taken."},
 		// What was chosen stays.
-		{"/create", url.Values{"Action": {"CreateReplicationGroup"}, "ReplicationGroupId": {"taken"}, "ReplicationGroupDescription": {"d"}, "TransitEncryptionEnabled": {"true"}}, 400, `value="true" selected>yes`},
+		{"/create", url.Values{"_form": {"create"}, "Name": {"taken"}, "TransitEncryptionEnabled": {"true"}}, 400, `name="TransitEncryptionEnabled" value="true" checked>`},
+		{"/create", url.Values{"_form": {"create"}, "Name": {"a"}, "CacheSubnetGroupName": {"deleted"}}, 400, "The selected subnet group is not available."},
+		{"/create", url.Values{"_form": {"create"}, "_do": {"preview"}, "Name": {"a"}, "Description": {"it's $(x)"}}, 200, `description &#39;it&#39;\&#39;&#39;s $(x)&#39;`},
 		{"/create", url.Values{"Action": {"CreateReplicationGroup"}, "ReplicationGroupId": {"x"}}, 400, "ReplicationGroupDescription must be provided"},
 		{"/create", url.Values{"Action": {"Nonsense"}}, 400, "does not support the action"},
 		{"/create", url.Values{"Action": {"CreateReplicationGroup"}, "ReplicationGroupId": {" new "}, "ReplicationGroupDescription": {"d"}, "NumCacheClusters": {"3"}, "SnapshotName": {""}}, 200, "The cache is being created."},

@@ -30,3 +30,13 @@ func resize(action string, form url.Values) string {
 	}
 	return action
 }
+
+// removeNodes names the nodes to remove when a Memcached cluster shrinks: the last ones of _nodes.
+func removeNodes(form url.Values) {
+	nodes := strings.Fields(form.Get("_nodes"))
+	if count, err := strconv.Atoi(form.Get("NumCacheNodes")); err == nil && 0 < count && count < len(nodes) {
+		for i, id := range nodes[count:] {
+			form.Set(fmt.Sprintf("CacheNodeIdsToRemove.member.%d", i+1), id)
+		}
+	}
+}

@@ -20,10 +20,19 @@ type Chart struct {
 	Lines []Line
 	Top   string // the label of the upper edge
 	Sum   string // a text alternative for screen readers
+
+	Middle string // the label of half the height
+	Empty  bool   // no series has a value
+	Axis   Axis   // set by Over
 }
 
 // Line is one series of a chart. Now is its latest value.
-type Line struct{ Name, Now, Path, Area string }
+type Line struct {
+	Name, Now, Path, Area string
+
+	Dots   string // the SVG path of the values between two gaps, which a line cannot show
+	Values string // the formatted values, separated by |, which the script shows under the pointer
+}
 
 // Series is a time series, with NaN for missing values.
 type Series struct {
@@ -39,7 +48,7 @@ type Unit struct {
 
 // Draw returns a chart of one or more series of equal length. full is the minimum of the upper edge.
 func Draw(title string, unit Unit, full float64, series ...Series) Chart {
-	c := Chart{Title: title}
+	c := Chart{Title: title, Empty: true}
 	top := full
 	for _, s := range series {
 		for _, v := range s.Values {
@@ -54,7 +63,7 @@ func Draw(title string, unit Unit, full float64, series ...Series) Chart {
 	if top > full {
 		top = unit.round(top)
 	}
-	c.Top = unit.Write(top)
+	c.Top, c.Middle = unit.Write(top), unit.Write(top/2)
 	var words []string
 	for i, s := range series {
 		now := math.NaN()
@@ -66,6 +75,8 @@ func Draw(title string, unit Unit, full float64, series ...Series) Chart {
 			l.Now = unit.Write(now)
 		}
 		l.Path, l.Area = trace(s.Values, top)
+		l.Dots, l.Values = dots(s.Values, top), unit.join(s.Values)
+		c.Empty = c.Empty && l.Path == ""
 		if i > 0 {
 			l.Area = "" // overlapping areas would hide each other
 		}
@@ -92,7 +103,7 @@ func trace(values []float64, top float64) (path, area string) {
 			continue
 		}
 		x = float64(i) * step
-		y := height - min(max(v/top, 0), 1)*(height-2) - 1 // half of the line's width stays inside
+		y := heightOf(v, top)
 		if begun {
 			line, fill = append(line, 'L'), append(fill, 'L')
 		} else {
@@ -103,6 +114,33 @@ func trace(values []float64, top float64) (path, area string) {
 	}
 	end()
 	return string(line), string(fill)
+}
+
+// heightOf returns the y coordinate of a value. Half of the line's width stays inside the chart.
+func heightOf(v, top float64) float64 { return height - min(max(v/top, 0), 1)*(height-2) - 1 }
+
+// dots returns the SVG path of the values without a neighbor.
+func dots(values []float64, top float64) string {
+	var path []byte
+	missing := func(i int) bool { return i < 0 || i >= len(values) || math.IsNaN(values[i]) }
+	for i, v := range values {
+		if !missing(i) && missing(i-1) && missing(i+1) {
+			x := float64(i) * width / float64(max(len(values)-1, 1))
+			path = append(appendPoint(append(path, 'M'), x, heightOf(v, top)), "h0"...)
+		}
+	}
+	return string(path)
+}
+
+// join formats all values. A missing one is empty.
+func (u Unit) join(values []float64) string {
+	texts := make([]string, len(values))
+	for i, v := range values {
+		if !math.IsNaN(v) {
+			texts[i] = u.Write(v)
+		}
+	}
+	return strings.Join(texts, "|")
 }
 
 func appendPoint(b []byte, x, y float64) []byte {

@@ -25,12 +25,29 @@ type Frame struct {
 	log   hclog.Logger
 }
 
-// Link is one entry of the menu.
+// Link is one entry of the menu. An entry with the path "#" is the title of those that follow.
 type Link struct{ Path, Name string }
+
+// Tab is one of the links below a page's heading.
+type Tab struct {
+	Name, URL string
+	Current   bool
+}
+
+// Heading names the resource that several pages are about.
+type Heading struct {
+	Parent Tab // the list that has the resource
+	Name   string
+	State  string // "" if the resource has none
+	Tone   string // of the state: good, busy or bad
+	Tabs   []Tab
+	Parts  []Tab  // a second row of links, such as the nodes of a cache
+	User   string // the user that is logged in to the resource, or ""
+}
 
 // View is what a page shows.
 type View struct {
-	Base    string // the path of the console, "/console"; set by Show
+	Base    string // the path of the console, "/console"; set by Show unless there is a Root
 	Title   string // of this page
 	Of      string // the server or service that it is about
 	State   string // why that is not serving; "" if it is
@@ -42,6 +59,11 @@ type View struct {
 	Problem string // an error message
 	Status  int    // 0 for 200
 	Data    any
+
+	Heading *Heading // shown above the page
+	Warning string   // a notice that does not depend on the last action
+	Root    string   // the path of the menu and the static files, if the page is embedded in another console
+	URL     string   // replaces the browser's address after a form has led to another page
 }
 
 // NewFrame parses the pages, each of which defines the template "page". It panics on a parse error, which is a bug.
@@ -61,7 +83,9 @@ func NewFrame(base string, pages fs.FS, functions template.FuncMap, log hclog.Lo
 
 // Show renders a page.
 func (f *Frame) Show(w http.ResponseWriter, name string, v View) {
-	v.Base = f.base
+	if v.Root == "" {
+		v.Base, v.Root = f.base, f.base
+	}
 	var b bytes.Buffer
 	if err := f.pages[name].Execute(&b, v); err != nil {
 		f.log.Error("cannot render a console page", "page", name, "error", err)

@@ -1,30 +1,139 @@
-// What pages do beside being read: renew their figures, ask before something is lost, and help with commands. All of them work without it.
+// Enhancements of the pages: refreshing, search, confirmation, chart values and command help. Pages work without them.
 "use strict";
 
-document.querySelector("nav [aria-current]")?.scrollIntoView({ block: "nearest", inline: "center" });
+for (const current of document.querySelectorAll("nav [aria-current]")) {
+	const nav = current.parentElement;
+	nav.scrollLeft = current.offsetLeft - nav.offsetLeft - (nav.clientWidth - current.offsetWidth) / 2;
+}
 
-// Parts marked data-live are renewed every so many seconds, while somebody looks and nothing in them is being used. data-at says
-// where they are from, if not from the page's own address.
+// After a form has been sent, reloading must not send it again.
+if (document.body.dataset.url) history.replaceState(null, "", document.body.dataset.url);
+
+// load returns the page at an address, or null if the server is unreachable or refuses.
+async function load(url) {
+	try {
+		const response = await fetch(url, { redirect: "error" });
+		return response.ok ? new DOMParser().parseFromString(await response.text(), "text/html") : null;
+	} catch {
+		return null;
+	}
+}
+
+// refresh replaces an element with the one of the same ID in another page.
+function refresh(id, page) {
+	const old = document.getElementById(id), fresh = page?.getElementById(id);
+	if (old && fresh && !old.isEqualNode(fresh)) old.replaceWith(fresh);
+}
+
+// Parts with data-live are reloaded every so many seconds, unless they are hidden or in use. data-at is their address,
+// if that is not the page's.
 for (const part of document.querySelectorAll("[data-live]")) {
-	setInterval(async () => {
+	const inUse = () => {
 		const now = document.getElementById(part.id);
-		if (document.hidden || now.contains(document.activeElement) || String(getSelection())) return;
-		try {
-			const answer = await fetch(part.dataset.at ?? location.href, { redirect: "error" });
-			if (!answer.ok) return;
-			const fresh = new DOMParser().parseFromString(await answer.text(), "text/html").getElementById(part.id);
-			if (fresh) now.replaceWith(fresh);
-		} catch { } // the server is away: what is there stays, and the next time may do better
+		return !now || now.contains(document.activeElement) || String(getSelection()) || now.querySelector(".tip");
+	};
+	setInterval(async () => {
+		if (document.hidden || inUse()) return;
+		const from = location.href, page = await load(part.dataset.at ?? from);
+		if (from !== location.href || inUse()) return; // a search or the user has changed it meanwhile
+		refresh(part.id, page);
+		refresh("heading", page);
 	}, 1000 * part.dataset.live);
 }
 
-// Buttons marked data-ask ask first.
+// A search form with data-search updates the parts with data-found while the user types.
+for (const form of document.querySelectorAll("form[data-search]")) {
+	let timer;
+	form.addEventListener("input", () => {
+		clearTimeout(timer);
+		timer = setTimeout(async () => {
+			history.replaceState(null, "", "?" + new URLSearchParams(new FormData(form)));
+			const from = location.href, page = await load(from);
+			if (from === location.href) for (const part of document.querySelectorAll("[data-found]")) refresh(part.id, page);
+		}, 150);
+	});
+}
+
+// A form with data-preview asks the server which fields apply and what they offer. Typed text is never sent back into
+// the form, and passwords are not sent at all.
+for (const form of document.querySelectorAll("form[data-preview]")) {
+	let timer, latest = 0;
+	form.querySelector("[value=preview]").hidden = true;
+	form.addEventListener("input", () => {
+		const turn = ++latest;
+		form.ariaBusy = "true";
+		clearTimeout(timer);
+		timer = setTimeout(async () => {
+			const query = new URLSearchParams(new FormData(form));
+			for (const secret of form.querySelectorAll("[type=password]")) query.delete(secret.name);
+			const page = await load(form.action + "?" + query);
+			if (turn !== latest) return;
+			form.ariaBusy = "false";
+			for (const field of form.querySelectorAll(".field[id]")) {
+				const fresh = page?.getElementById(field.id);
+				if (!fresh) continue;
+				field.hidden = fresh.hidden;
+				for (const input of field.querySelectorAll("input:invalid")) if (field.hidden) input.value = ""; // it would block the form
+				const select = field.querySelector("select"), offered = fresh.querySelector("select");
+				if (!select) continue;
+				const value = offered.value; // moving the options changes which one is selected
+				if (select.textContent !== offered.textContent) select.replaceChildren(...offered.children);
+				select.value = value;
+			}
+			refresh(form.dataset.preview, page);
+		}, 100);
+	});
+}
+
+// Buttons with data-ask need a confirmation.
 document.addEventListener("submit", (event) => {
 	const ask = event.submitter?.dataset.ask;
 	if (ask && !confirm(ask)) event.preventDefault();
 });
 
-// The command line: Enter runs, arrows bring earlier lines back, Tab completes, and below it stands what the command wants.
+// Buttons with data-copy copy their snippet. The clipboard needs HTTPS or localhost; elsewhere the text is selected.
+document.addEventListener("click", async (event) => {
+	const button = event.target.closest("[data-copy]"), text = button?.closest(".snippet").querySelector("pre");
+	if (!text) return;
+	try {
+		await navigator.clipboard.writeText(text.textContent);
+		button.textContent = "Copied";
+		setTimeout(() => { button.textContent = "Copy"; }, 1500);
+	} catch {
+		getSelection().selectAllChildren(text);
+	}
+});
+
+// A chart shows the time and the values under the pointer.
+function element(name, className, ...children) {
+	const e = Object.assign(document.createElement(name), { className });
+	e.append(...children);
+	return e;
+}
+
+function showValues(event) {
+	for (const old of document.querySelectorAll(".tip, .cursor")) old.remove();
+	const plot = event.target.closest?.(".plot");
+	if (!plot) return;
+	const lines = [...plot.querySelectorAll("[data-values]")].map((path) => ({ name: path.dataset.name, values: path.dataset.values.split("|") }));
+	const outer = plot.getBoundingClientRect(), left = outer.left + parseFloat(getComputedStyle(plot).paddingLeft), width = outer.right - left;
+	const last = lines[0].values.length - 1, at = Math.round(Math.min(Math.max((event.clientX - left) / width, 0), 1) * last), share = at / (last || 1);
+	const from = Number(plot.dataset.from), time = new Date(from + share * (plot.dataset.to - from));
+	const seconds = plot.dataset.to - from < 60_000 * last ? "2-digit" : undefined;
+	const when = time.toLocaleString("en-US", { timeZone: "UTC", month: "short", day: "numeric", hour: "2-digit", minute: "2-digit", second: seconds, hourCycle: "h23" });
+	const tip = element("div", "tip", element("p", "soft", when), ...lines.map((line, i) =>
+		element("p", "", element("i", "key k" + i), line.name + " ", element("b", "", line.values[at] || "no data"))));
+	const cursor = element("div", "cursor"), x = left - outer.left + share * width;
+	cursor.style.left = x + "px";
+	if (share < 0.5) tip.style.left = x + 8 + "px";
+	else tip.style.right = outer.width - x + 8 + "px";
+	plot.append(cursor, tip);
+}
+document.addEventListener("pointermove", showValues);
+document.addEventListener("pointerdown", showValues);
+document.documentElement.addEventListener("mouseleave", showValues);
+
+// The command line: Enter runs, the arrow keys recall earlier lines, Tab completes, and the syntax is shown below.
 const line = document.getElementById("line");
 if (line) {
 	const past = JSON.parse(sessionStorage.getItem("past") || "[]"), hint = document.getElementById("hint");
