@@ -18,6 +18,7 @@ var commandDifferences = []commandDifference{
 	{`^h(getdel|getex|setex)$`, "came with 8.0"},
 	{`^waitaof$`, "came with 7.2"},
 	{`^(delifeq|msetex|clusterscan|cluster\|(slot-stats|flushslot)|commandlog|commandlog\|\w+|client\|capa|client\|import-source|script\|show)$`, "came with valkey"},
+	{`^hotkeys($|\|)`, "came with 8.6"},
 	{`^ar(count|del|delrange|get|getrange|grep|info|insert|lastitems|len|mget|mset|next|op|ring|scan|seek|set)$`, "came with 8.8"},
 	{`^(delex|digest|increx|xdelex|xackdel|xcfgset|xidmprecord|xnack)$`, "came with 8.2 to 8.8"},
 	{`^(json|bf|cf|cms|topk|tdigest)\.[a-z_|]+$`, "modules of Redis 8"},

@@ -306,6 +306,7 @@ func (c *client) serveOne(b *blocked) {
 		took := c.e.clock() - began
 		a.account(b.cmd, latency.Unblocking, took, 1, true)
 		b.countSlot(took, len(out))
+		c.e.trackHotKeys(b.cmd, b.Args, took, len(out))
 	}
 	b.reply = append(b.someText[:0], out...)
 	b.resume()

@@ -68,6 +68,7 @@ type Engine struct {
 	trackers  trackers
 	slow      slowlog
 	sizes     sizes
+	hotKeys   hotKeys
 	latency   latency.Monitor
 	shares    atomic.Pointer[[]float64] // latency-tracking-info-percentiles, as parts of 1
 	rates     rates

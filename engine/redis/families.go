@@ -78,6 +78,7 @@ func serverFamily() command.Family {
 		pubsubCommands(),
 		monitorCommands(),
 		latencyCommands(),
+		hotKeysCommands(),
 		cachesrvCommands(),
 		clusternode.Commands(),
 		replication.Commands(),

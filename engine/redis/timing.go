@@ -34,8 +34,10 @@ func (c *client) timed(cmd *command.Row, request, reply int) {
 	c.run.cmd = cmd
 	c.run.n++
 	slow := c.e.slow.after.Int()
-	if c.run.n == runMax || c.run.use != nil || cmd.Flags&(command.Fast|command.Brief) == 0 || request|reply > runReply || slow >= 0 && slow < runExact || c.e.alert.Load()&(command.AlertMonitor|command.AlertSizes) != 0 {
+	if c.run.n == runMax || c.run.use != nil || cmd.Flags&(command.Fast|command.Brief) == 0 || request|reply > runReply || slow >= 0 && slow < runExact || c.e.alert.Load()&(command.AlertMonitor|command.AlertSizes|command.AlertHotKeys) != 0 {
+		began := c.run.start
 		c.endRun(c.run.n == 1)
+		c.e.trackHotKeys(cmd, c.Args, c.run.start-began, reply)
 		c.e.sizes.note(c, cmd, request, reply)
 	} else if c.run.n == 1 && len(c.Args) > 1 {
 		c.run.first = c.Args[1]

@@ -58,6 +58,7 @@ var clientCommands = strings.Fields(`
 	acl|cat acl|dryrun acl|genpass acl|getuser acl|help acl|list acl|log acl|users acl|whoami cachesrv|top
 	cachesrv|advise cachesrv|help command command|count command|docs command|getkeys command|getkeysandflags
 	command|help command|info command|list commandlog|get commandlog|len commandlog|reset commandlog|help dbsize
+	hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop
 	flushall flushdb info lastsave latency|doctor latency|graph latency|help latency|histogram latency|history
 	latency|latest latency|reset lolwut memory|doctor memory|help memory|malloc-stats memory|purge memory|stats
 	memory|usage monitor restore-asking role slowlog|get slowlog|len slowlog|reset slowlog|help swapdb time

@@ -13,4 +13,5 @@ const (
 	AlertReplica                        // this is a replica
 	AlertSizes                          // the size of each request or reply matters to COMMANDLOG
 	AlertImport                         // data is being imported
+	AlertHotKeys                        // HOTKEYS is tracking
 )
