@@ -51,6 +51,25 @@ func TestSketchesDoNotDrift(t *testing.T) {
 	wantSameData(t, primary, early, late)
 }
 
+// The primary does not learn of a replica's snapshot, so that must keep the buffer of a digest.
+func TestDigestDoesNotDriftOnChainedReplicas(t *testing.T) {
+	for _, mode := range []string{"disabled", "swapdb"} {
+		primary, replica, chained := newReplNode(t), newReplNode(t), newReplNode(t)
+		chained.c.must("CONFIG", "SET", "repl-diskless-load", mode)
+		allowDebug(replica.set)
+		replica.follow(primary)
+		replica.awaitSync(primary)
+		primary.c.must("TDIGEST.CREATE", "digest", "COMPRESSION", "20")
+		primary.c.must(withItems("TDIGEST.ADD digest", 200)...)
+		replica.awaitSync(primary)
+		chained.follow(replica)
+		chained.awaitSync(replica)
+		replica.c.must("DEBUG", "RELOAD")
+		primary.c.must(withItems("TDIGEST.ADD digest", 200)...)
+		wantSameData(t, primary, replica, chained)
+	}
+}
+
 func TestFiltersReplicateWhatThePrimaryDid(t *testing.T) {
 	primary, replica := newReplNode(t), newReplNode(t)
 	replica.c.must(strings.Fields("CONFIG SET bf-error-rate 0.1 bf-initial-size 7 bf-expansion-factor 5 bf-format valkey " +

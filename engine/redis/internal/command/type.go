@@ -54,6 +54,10 @@ type Type struct {
 	// Pieces writes a large value as several commands, so that the target of a slot migration is never busy with one
 	// for long. By default the value travels in one RESTORE, as it does in an AOF rewrite.
 	Pieces func(c *Context, p *Pieces, it core.Item)
+	// Pending returns the state of a flat value that Save cannot express but later writes depend on, or nil. Snapshots
+	// keep it beside the value, and pass it to SetPending after Load. That must ignore a state that does not match.
+	Pending    func(it core.Item) []byte
+	SetPending func(value, state []byte)
 	// Copied is called after COPY has created key k.
 	Copied func(c *Context, db int, k core.Key)
 }
@@ -174,6 +178,11 @@ func (ts *Types) Check(f *rdb.Reader) (size int64, err error) {
 		return 0, rdb.ErrUnsupported
 	}
 	return t.Check(f)
+}
+
+// Loads reports whether a type reads the values of a module type.
+func (ts *Types) Loads(module string) bool {
+	return ts.byFormat[format{rdb.KindModule2, module}] != nil
 }
 
 // Reading returns the type that loads the value in d, which was opened with Check.

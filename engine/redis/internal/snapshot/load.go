@@ -126,6 +126,8 @@ func (l *Loader) aux(name, value string) error {
 		}
 	}
 	switch name {
+	case pendingField:
+		l.Records.readPending([]byte(value))
 	case "used-mem":
 		n, _ := strconv.ParseInt(value, 10, 64)
 		l.mgr.data.Progress.Took(n)

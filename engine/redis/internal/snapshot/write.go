@@ -250,6 +250,7 @@ func (w *recordWriter) record(db int, it core.Item) error {
 		return w.command(db, it)
 	}
 	w.Database(db)
+	w.pendingState(db, it)
 	if at := it.ExpireAt(); at != 0 {
 		w.Expiry(at)
 	}

@@ -62,6 +62,9 @@ func (d digest) weight() float64         { return d.mergedWeight() + d.bufferedW
 func (d digest) compressions() uint64    { return sketch.U64(d, atCompressions) }
 func (d digest) mean(i int) float64      { return sketch.F64(d, headerSize+i*centroidSize) }
 
+// used returns the size of the header and the centroids.
+func (d digest) used() int { return headerSize + (d.merged()+d.buffered())*centroidSize }
+
 func (d digest) at(i int) centroid {
 	return centroid{d.mean(i), sketch.F64(d, headerSize+i*centroidSize+8)}
 }
@@ -148,7 +151,7 @@ func (d digest) compressed() digest {
 	if d.buffered() == 0 {
 		return d
 	}
-	c := append(digest(nil), d[:headerSize+(d.merged()+d.buffered())*centroidSize]...)
+	c := append(digest(nil), d[:d.used()]...)
 	if c.compress(); c.buffered() > 0 { // a single observation
 		c.setMerged(1)
 	}

@@ -3,6 +3,7 @@
 package tdigest
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"math"
@@ -117,4 +118,36 @@ func load(c *command.Context, from *rdb.Decoder, k core.Key) error {
 	b, err := sketch.Allocate(c, k, id, size)
 	copy(b, d)
 	return err
+}
+
+// pending returns a digest as it was before save compressed it. The mark is left out, since it may change meanwhile.
+func pending(it core.Item) []byte {
+	d := digest(it.Value())
+	if d.buffered() == 0 {
+		return nil
+	}
+	state := make([]byte, d.used())
+	copy(state, d[:atObserved])
+	copy(state[atMin:], d[atMin:])
+	return state
+}
+
+// setPending undoes the compression of a loaded digest, if the untrusted state compresses to the same centroids.
+func setPending(value, state []byte) {
+	d, before := digest(value), digest(state)
+	if len(before) < headerSize || before.compression() != d.compression() {
+		return
+	}
+	merged, buffered := uint64(sketch.U32(before, atMerged)), uint64(sketch.U32(before, atBuffered))
+	if merged+buffered > uint64(d.capacity()) || len(before) != before.used() {
+		return
+	}
+	before[atObserved] = d[atObserved]
+	all := digest(bytes.Clone(before))
+	if all.setMerged(int(merged + buffered)); all.validate() != nil || min(before.mergedWeight(), before.bufferedWeight()) < 0 {
+		return
+	}
+	if after := before.compressed(); bytes.Equal(after[:after.used()], d[:d.used()]) {
+		copy(d, before)
+	}
 }
