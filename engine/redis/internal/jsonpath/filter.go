@@ -112,12 +112,21 @@ func (q *Query) anyPair(e *expression, left, right []jsondoc.Value) bool {
 }
 
 func (q *Query) holds(e *expression, a, b jsondoc.Value) bool {
+	if a.Kind() == jsondoc.String && b.Kind() == jsondoc.String {
+		compared := len(b.Str()) // a pattern is compared with the one that was compiled last
+		if e.op != opMatch {
+			compared = min(compared, len(a.Str()))
+		}
+		if !q.spendSteps(int64(compared / bytesPerStep)) {
+			return false
+		}
+	}
 	switch e.op {
 	case opEqual, opNotEqual:
 		if e.op == opNotEqual && a.Kind() != b.Kind() && (!a.IsNumber() || !b.IsNumber()) {
 			q.disputed = true
 		}
-		if a.IsContainer() && a.Kind() == b.Kind() && a.Len() == b.Len() && !q.spend(a.Count()) {
+		if a.IsContainer() && a.Kind() == b.Kind() && a.Len() == b.Len() && (!q.spend(a.Count()) || !q.spendSteps(a.Bytes()/bytesPerStep)) {
 			return false
 		}
 		return jsondoc.Equal(a, b, false)
@@ -156,7 +165,6 @@ func compare(a, b jsondoc.Value) (order int, ok bool) {
 // matches reports whether s contains a match of a regular expression. In the worst case, matching takes time in
 // proportion to the string's length times the program's size.
 func (q *Query) matches(e *expression, s, text []byte) bool {
-	const stepsPerUnit = 256
 	if e.pattern == nil || e.pattern.text != string(text) {
 		if len(text) > MaxLength {
 			return false
@@ -165,8 +173,7 @@ func (q *Query) matches(e *expression, s, text []byte) bool {
 			return false
 		}
 	}
-	work := min(int64(len(s))*int64(e.pattern.size)/stepsPerUnit, 1<<30)
-	return e.pattern.regexp != nil && q.spend(int(work)) && e.pattern.regexp.Match(s)
+	return e.pattern.regexp != nil && q.spendSteps(int64(len(s)+1)*int64(e.pattern.size)) && e.pattern.regexp.Match(s)
 }
 
 func compile(text string) *pattern {

@@ -19,11 +19,20 @@ const (
 	matchWork    = 8
 )
 
+// Work on strings has a limit of its own, in steps: baseSteps plus stepsPerByte for each byte of the document. A regular
+// expression takes a step for each byte and instruction, and comparing or hashing one for every bytesPerStep.
+const (
+	baseSteps    = 1 << 25
+	stepsPerByte = 128
+	bytesPerStep = 32
+)
+
 // Query evaluates paths. It reuses its buffers, so its results are valid until its next use.
 type Query struct {
 	top      jsondoc.Value
 	work     int64 // what remains of the limit
-	extended bool  // the limit includes the share of the document's values, which are counted only if necessary
+	steps    int64 // what remains of the limit for strings
+	extended bool  // the limits include the document's share, which is computed only if necessary
 	exceeded bool
 	disputed bool
 	missed   bool
@@ -65,7 +74,7 @@ func (q *Query) Release() {
 }
 
 func (q *Query) run(p *Path, top jsondoc.Value) ([]jsondoc.Value, error) {
-	q.top, q.work, q.extended, q.exceeded = top, baseWork, false, false
+	q.top, q.work, q.steps, q.extended, q.exceeded = top, baseWork, baseSteps, false, false
 	q.values, q.current, q.disputed, q.missed = q.values[:0], q.current[:0], false, false
 	if q.visit(p.steps, top); q.exceeded {
 		return nil, ErrTooExpensive
@@ -79,11 +88,18 @@ func (q *Query) spend(n int) bool {
 	return q.work >= 0 && !q.exceeded || q.extend()
 }
 
+// spendSteps is spend for work on strings.
+func (q *Query) spendSteps(n int64) bool {
+	q.steps -= n
+	return q.steps >= 0 && !q.exceeded || q.extend()
+}
+
 func (q *Query) extend() bool {
 	if !q.extended {
 		q.work, q.extended = q.work+workPerValue*int64(q.top.Count()), true
+		q.steps += stepsPerByte * q.top.Bytes()
 	}
-	q.exceeded = q.exceeded || q.work < 0
+	q.exceeded = q.exceeded || q.work < 0 || q.steps < 0
 	return !q.exceeded
 }
 
@@ -101,7 +117,7 @@ func (q *Query) visit(steps []step, v jsondoc.Value) {
 	}
 	rest := steps[1+steps[0].union:]
 	for i := range 1 + steps[0].union {
-		if !q.spend(1) {
+		if !q.spend(1) || !q.spendSteps(int64(len(steps[i].name)/bytesPerStep)) {
 			return
 		}
 		q.apply(&steps[i], rest, v)

@@ -128,6 +128,24 @@ func TestLimits(t *testing.T) {
 	}
 }
 
+func TestWorkOnStringsIsLimited(t *testing.T) {
+	long := `"` + strings.Repeat("a", 100_000) + `"`
+	top := parseDocument(t, `{"s":[`+long+`],"c":[`+long+`],"n":[`+strings.Repeat("0,", 25_000)+`0],"o":[`+strings.Repeat("{},", 25_000)+`{}]}`)
+	for path, want := range map[string]error{
+		`$.s[?(@ =~ "^[a-c]{3,20}$")]`: nil,
+		`$.n[?($.s[0] == "short")]`:    nil,
+		`$.s[?(@ =~ "[ab]{999}c")]`:    ErrTooExpensive,
+		`$.n[?($.s[0] != $.c[0])]`:     ErrTooExpensive,
+		`$.n[?($.s[0] < $.c[0])]`:      ErrTooExpensive,
+		`$.n[?($.s != $.c)]`:           ErrTooExpensive,
+		`$.o[*][` + long + `]`:         ErrTooExpensive,
+	} {
+		if _, err := evaluate(t, top, path); !errors.Is(err, want) {
+			t.Errorf("%.30s: got %v, want %v", path, err, want)
+		}
+	}
+}
+
 func FuzzPath(f *testing.F) {
 	for path := range selections {
 		f.Add(path)

@@ -146,6 +146,7 @@ func cmdMGET(r *request) error {
 	if err := r.path.Parse(r.Args[len(r.Args)-1]); err != nil {
 		return err
 	}
+	limit := len(r.W.Out) + r.Server.MaxReply
 	r.Array(len(r.Keys))
 	for n := range r.Keys {
 		var matches []jsondoc.Value
@@ -162,6 +163,9 @@ func cmdMGET(r *request) error {
 		}
 		var p jsondoc.Printer
 		mark := r.beginText(&p)
+		if p.Limit = limit; mark > limit {
+			return command.ErrReplyTooLong
+		}
 		if err := printMatches(&p, matches, r.path.Legacy()); err != nil {
 			return err
 		}
