@@ -33,10 +33,12 @@ type comparison struct {
 	*copyJob
 	suspects map[copyKey]string // with what is wrong
 	keys     int64
+	modules  moduleComparer
 }
 
 func (j *copyJob) compare(ctx context.Context) error {
 	c := &comparison{copyJob: j, suspects: map[copyKey]string{}}
+	defer c.modules.close()
 	if _, err := j.catchUp(); err != nil {
 		return err
 	}
@@ -119,7 +121,9 @@ func (c *comparison) check(db int, names []string) error {
 			return err
 		}
 		for i, name := range names {
-			if what := c.difference(source[i], target[i]); what != "" {
+			if what, err := c.difference(source[i], target[i]); err != nil {
+				return err
+			} else if what != "" {
 				c.suspects[copyKey{db, name}] = what
 			} else {
 				delete(c.suspects, copyKey{db, name})
@@ -133,25 +137,28 @@ func (c *comparison) check(db int, names []string) error {
 }
 
 // difference describes how a key differs on the target, or returns "".
-func (c *comparison) difference(source, target dumpedKey) string {
+func (c *comparison) difference(source, target dumpedKey) (string, error) {
 	expiring := func(k dumpedKey) bool { return !k.expires.IsZero() && time.Until(k.expires) < ttlSlack }
 	switch {
 	case source.payload == "" && (target.payload == "" || expiring(target) || !c.wasEmpty):
-		return ""
+		return "", nil
 	case target.payload == "" && expiring(source):
-		return ""
+		return "", nil
 	case target.payload == "":
-		return "is missing"
+		return "is missing", nil
 	case c.existing == existingKeep:
-		return ""
+		return "", nil
 	case source.payload == "":
-		return "exists only on the target"
+		return "exists only on the target", nil
 	case source.expires.IsZero() != target.expires.IsZero() || source.expires.Sub(target.expires).Abs() > ttlSlack:
-		return "has another TTL"
-	case !sameValue([]byte(source.payload), []byte(target.payload)):
-		return "has another value"
+		return "has another TTL", nil
+	case sameValue([]byte(source.payload), []byte(target.payload)):
+		return "", nil
 	}
-	return ""
+	if same, err := c.modules.same(source.payload, target.payload); same || err != nil {
+		return "", err
+	}
+	return "has another value", nil
 }
 
 // settle rechecks the suspects, since a key may have changed between the two reads. It returns the number of keys that

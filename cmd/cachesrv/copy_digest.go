@@ -14,7 +14,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
-// sameValue reports whether two payloads hold the same value. Those that cannot be decoded, as of modules, must be identical.
+// sameValue reports whether two payloads hold the same value. Those that cannot be decoded must be identical.
 func sameValue(a, b []byte) bool {
 	if len(a) > rdb.FootBytes && len(b) > rdb.FootBytes && bytes.Equal(a[:len(a)-rdb.FootBytes], b[:len(b)-rdb.FootBytes]) {
 		return true
@@ -41,7 +41,7 @@ func digestPayload(payload []byte, soon int64) (sum [4]uint64, err error) {
 	if err != nil {
 		return sum, err
 	}
-	var decoder rdb.Decoder
+	decoder := rdb.Decoder{Extensions: rdb.WellFormed}
 	defer decoder.Close()
 	if _, err := decoder.Open(kind, value); err != nil {
 		return sum, err
@@ -64,7 +64,10 @@ func digestPayload(payload []byte, soon int64) (sum [4]uint64, err error) {
 	case rdb.Stream:
 		err = decoder.Stream(d)
 	default:
-		err = fmt.Errorf("cannot compare values of kind %d", kind)
+		if kind != rdb.KindModule2 {
+			return sum, fmt.Errorf("cannot compare values of kind %d", kind)
+		}
+		err = d.moduleFields(decoder.Fields())
 	}
 	return d.sum, err
 }
