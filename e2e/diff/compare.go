@@ -78,7 +78,7 @@ func scanned(args []string, a, b harness.Reply) bool {
 	return slices.Equal(slices.Compact(members(a.Elems[1])), slices.Compact(members(b.Elems[1])))
 }
 
-// hello wants the same fields in the same order, and the same values but for the version and the connection's id.
+// hello wants the same fields in the same order, and the same values but for the version, the connection's id and the built-in modules.
 func hello(_ []string, a, b harness.Reply) bool {
 	if a.Kind != b.Kind || len(a.Elems) != len(b.Elems) {
 		return false
@@ -88,7 +88,7 @@ func hello(_ []string, a, b harness.Reply) bool {
 		if name.Raw != b.Elems[i].Raw || a.Elems[i+1].Kind != b.Elems[i+1].Kind {
 			return false
 		}
-		if name.Str != "version" && name.Str != "id" && a.Elems[i+1].Raw != b.Elems[i+1].Raw {
+		if name.Str != "version" && name.Str != "id" && name.Str != "modules" && a.Elems[i+1].Raw != b.Elems[i+1].Raw {
 			return false
 		}
 	}

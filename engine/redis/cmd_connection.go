@@ -190,7 +190,7 @@ func (c *client) hello() {
 		c.BulkString("master")
 	}
 	c.BulkString("modules")
-	c.Array(0)
+	c.listModules()
 	if zone != "" {
 		c.BulkString("availability_zone")
 		c.BulkString(zone)

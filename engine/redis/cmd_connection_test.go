@@ -9,12 +9,24 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 func hello(version int, id int) string {
 	head := map[int]string{2: "*14\r\n", 3: "%7\r\n"}[version]
 	return head + "$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n" + Version + "\r\n$5\r\nproto\r\n:" + strconv.Itoa(version) +
-		"\r\n$2\r\nid\r\n:" + strconv.Itoa(id) + "\r\n$4\r\nmode\r\n$10\r\nstandalone\r\n$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\nmodules\r\n*0\r\n"
+		"\r\n$2\r\nid\r\n:" + strconv.Itoa(id) + "\r\n$4\r\nmode\r\n$10\r\nstandalone\r\n$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\nmodules\r\n" + moduleList(version)
+}
+
+// moduleList is the list of modules in a protocol version.
+func moduleList(version int) string {
+	modules := command.NewTable(families()).Modules
+	out := "*" + strconv.Itoa(len(modules)) + "\r\n"
+	for _, m := range modules {
+		out += map[int]string{2: "*8\r\n", 3: "%4\r\n"}[version] + bulk("name") + bulk(m.Name) + bulk("ver") + ":" + strconv.Itoa(m.Version) + "\r\n" +
+			bulk("path") + bulk("") + bulk("args") + "*0\r\n"
+	}
+	return out
 }
 
 func TestHello(t *testing.T) {

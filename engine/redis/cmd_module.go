@@ -24,6 +24,11 @@ func moduleCommands() []*command.Row {
 
 // MODULE LIST
 func cmdMODULELIST(c *client) error {
+	c.listModules()
+	return nil
+}
+
+func (c *client) listModules() {
 	c.Array(len(c.e.table.Modules))
 	for _, m := range c.e.table.Modules {
 		c.Mapping(4)
@@ -36,7 +41,6 @@ func cmdMODULELIST(c *client) error {
 		c.BulkString("args")
 		c.Array(0)
 	}
-	return nil
 }
 
 // moduleRows is the Modules section of INFO.

@@ -61,12 +61,13 @@ func TestSubscribe(t *testing.T) {
 func (w *wire) hello3() {
 	w.t.Helper()
 	w.Write([]byte(request("HELLO", "3")))
-	for line := ""; line != "*0\r\n"; {
+	for line := ""; line != "modules\r\n"; {
 		var err error
 		if line, err = w.r.ReadString('\n'); err != nil {
 			w.t.Fatal(err)
 		}
 	}
+	w.expect(moduleList(3))
 }
 
 // A subscriber with the old protocol may only do what cannot be taken for a message.
