@@ -7,6 +7,9 @@ package core
 // the previous one, and must not be modified afterwards; nil hides nothing.
 func (s *Store) SetAside(slots *Slots) { s.aside.Store(slots) }
 
+// Hidden reports whether a key is in a hidden slot.
+func (s *Store) Hidden(k Key) bool { return s.Slotted() && s.asideAt(k.Slot()) }
+
 // asideAt reports whether a place is a hidden slot.
 func (s *Store) asideAt(place int) bool {
 	slots := s.aside.Load()

@@ -77,6 +77,7 @@ func testRedis(b *browser) {
 		{"set", "user:1:name", "ann"}, {"set", "user:2:name", "bob"}, {"set", "page:" + evil, evil}, {"set", "bin:\x00\xff\"'", "\x00\x01"}, {"hset", "user:1:cart", "apples", "3", evil, evil},
 		{"rpush", "queue", "first", "second"}, {"sadd", "tags", "red"}, {"zadd", "board", "17", "ann"}, {"xadd", "events", "1-1", "kind", "login"}, {"client", "setname", "the-test"},
 		{"json.set", "doc", "$", `{"name":` + strconv.Quote(evil) + `}`}, {"json.set", "bulk", "$", `{"blob":"` + strings.Repeat("x", 600<<10) + `"}`},
+		{"ts.add", "heat", "86400000", "21.5", "labels", "room", "attic"},
 		{"armset", "seats", "7", evil, "18446744073709551614", "last"},
 		{"vadd", "songs", "values", "2", "1", "0", evil, "setattr", `{"year":1999}`},
 		{"bf.add", "seen", "a"}, {"topk.reserve", "trending", "3"}, {"topk.incrby", "trending", evil, "42"}, {"tdigest.create", "latency"}, {"tdigest.add", "latency", "12.5", "80"},
@@ -104,6 +105,7 @@ func testRedis(b *browser) {
 	for key, texts := range map[string][]string{
 		"user:1:cart": {"apples", "3", evil}, "page:" + evil: {evil}, "bin:\x00\xff\"'": {`\x00\x01`}, "queue": {"first", "second"}, "tags": {"red"}, "board": {"ann", "17"}, "events": {"1-1", "kind: login"}, "nosuch": {"There is no such key"},
 		"doc": {"object", `"name": ` + strconv.Quote(evil)}, "bulk": {`$["blob"]`, "string", "Only the first part"},
+		"heat":  {"Time series", "1970-01-02 00:00:00.000", "21.5", "attic"},
 		"seats": {"array", evil, "18446744073709551614", "last"},
 		"songs": {"Vector set", "int8", evil, "1999"},
 		"seen":  {"Bloom filter", "Number of items inserted"}, "trending": {"Top-K", evil, "42"}, "latency": {"t-digest", "0.999", "12.5"},
@@ -127,7 +129,7 @@ func testRedis(b *browser) {
 		b.Errorf("asked %q; the key is there: %v", b.asked, c.Do("exists", "bin:\x00\xff\"'"))
 	}
 
-	c.Do("del", "seats", "seen", "trending", "latency") // the list of the largest keys has ten places
+	c.Do("del", "heat", "seats", "seen", "trending", "latency") // the list of the largest keys has ten places
 	b.open(at + "top")
 	b.sees("Memory by prefix", "Largest keys", "Hot keys", "Memory by type", "user:1:name", evil)
 

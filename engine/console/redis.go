@@ -210,6 +210,9 @@ func (s *redisServer) read(db int, key string) (item, error) {
 	if it.Type == vectorSetType {
 		return s.readVectorSet(key, it)
 	}
+	if it.Type == timeSeriesType {
+		return s.readTimeSeries(key, it)
+	}
 	if view, ok := sketchViews[it.Type]; ok {
 		return s.readSketch(key, it, view)
 	}

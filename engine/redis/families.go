@@ -26,6 +26,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/streams"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/strs"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/tdigest"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/timeseries"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/topk"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/vsets"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/zsets"
@@ -53,6 +54,7 @@ func families() []command.Family {
 		tdigest.Family(),
 		arrays.Family(),
 		vsets.Family(),
+		timeseries.Family(),
 	}
 }
 

@@ -40,6 +40,7 @@ var typical = map[string]string{
 	"zmpop": "1 key min", "zrevrange": "key 0 -1", "zrangebylex": "key - +", "zrevrangebylex": "key + -", "zlexcount": "key - +", "zremrangebylex": "key - +",
 	"setbit": "key 7 1", "bf.reserve": "key 0.01 100",
 	"vadd": "key values 1 1 abc", "vrange": "key - +",
+	"ts.add": "key 1 1", "ts.madd": "key 1 1", "ts.incrby": "key 1", "ts.decrby": "key 1", "ts.del": "key 0 1", "ts.createrule": "key key aggregation sum 10",
 	"hsetex": "key fields 1 abc 1",
 	"argrep": "key - + match abc", "arop": "key 0 9 sum", "arlastitems": "key 1",
 	"xread": "streams key 0", "xreadgroup": "group abc abc streams key >", "xtrim": "key maxlen 0", "xdelex": "key ids 1 1-1", "xackdel": "key abc ids 1 1-1",

@@ -30,6 +30,8 @@ func (e *Engine) keyPositions(words []*string, more bool) (at []int, ok bool) {
 		return nil, true
 	case cmd.Roams != nil || needsWholeStore(cmd, args):
 		return nil, false
+	case cmd.Flags&command.Linked != 0 && cmd.Module != "" && !e.cluster.On: // in a cluster, links stay within a slot
+		return nil, false
 	}
 	for i := range cmd.Keys {
 		switch s := &cmd.Keys[i]; {

@@ -21,6 +21,8 @@ type transaction struct {
 	held     int    // bytes the client is charged with
 	retained int    // of them, those declared with retainHeap
 	roams    bool   // it needs the store to itself: some request looks beyond its keys, or there are manyRequests
+	linked   bool   // a request uses the keys that a value links to
+	imports  bool   // a request can bring values into reach whose links are unknown when the keys are locked
 	keys     []core.Key
 }
 
@@ -62,6 +64,11 @@ func (c *client) queue(cmd *command.Row) error {
 	t.Requests = append(t.Requests, command.Queued{Cmd: cmd, Words: len(c.Args)})
 	t.hold(c, len(c.Args)*wordBytes+queuedBytes)
 	if needsWholeStore(cmd, c.Args) || len(t.Requests) > manyRequests && !c.e.cluster.On { // a slot migration needs the keys
+		t.roams = true
+	}
+	t.linked = t.linked || cmd.Flags&command.Linked != 0
+	t.imports = t.imports || cmd.Name == "select" || cmd.Name == "restore"
+	if t.linked && t.imports && !c.e.cluster.On { // in a cluster, links stay within a slot
 		t.roams = true
 	}
 	if cmd.Name == "select" {
@@ -242,6 +249,9 @@ func (t *transaction) lock(c *client) error {
 	}
 	if len(t.keys) > 0 && (!c.Tx.TryLock(t.keys) || c.Tx.StepBack(c.DB, t.keys[:changed])) {
 		return errHeld
+	}
+	if t.linked {
+		return c.LockLinked(t.keys, changed > 0)
 	}
 	return nil
 }

@@ -85,6 +85,8 @@ var clientCommands = strings.Fields(`
 	topk.info topk.list topk.query topk.reserve
 
 	vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim
+	ts.add ts.alter ts.create ts.createrule ts.decrby ts.del ts.deleterule ts.get ts.incrby ts.info ts.madd ts.mget
+	ts.mrange ts.mrevrange ts.queryindex ts.range ts.revrange
 
 	discard exec multi unwatch watch
 `)

@@ -48,6 +48,12 @@ type Host interface {
 	NeedRoom(n int64) error
 	// ReadsAnything reports whether the user may read keys that the request does not name.
 	ReadsAnything() bool
+	// MayRead reports whether the user may read one such key.
+	MayRead(name []byte) bool
+	// Reach makes sure that keys are locked. kept is false if it had to release the earlier locks. See LockLinked.
+	Reach(keys []core.Key, writes bool) (kept bool, err error)
+	// RunAlone runs f with the store held exclusively. Nothing may be locked. Return its error.
+	RunAlone(f func()) error
 	// LargeBulk replies with a large string, and may send it at once. See Context.OnlyBulk.
 	LargeBulk(b []byte)
 

@@ -85,6 +85,7 @@ const (
 	Applied      // recorded and replayed like a write, because later records depend on it
 	MustApply    // replaying stops if it fails, because later records depend on its result
 	DenyUnsaved  // refused like a write while data cannot be saved (MISCONF)
+	Linked       // calls LockLinked
 )
 
 var FlagNames = []struct {

@@ -60,6 +60,10 @@ type Type struct {
 	SetPending func(value, state []byte)
 	// Copied is called after COPY has created key k.
 	Copied func(c *Context, db int, k core.Key)
+	// Links appends the other keys of c.DB that the value at k refers to, with names that do not alias the arena.
+	Links func(c *Context, k core.Key, it core.Item, keys []core.Key) []core.Key
+	// Renamed is called after RENAME has moved a value, with its Links locked.
+	Renamed func(c *Context, from, to core.Key)
 }
 
 func (t *Type) builtIn() bool { return int(t.ID) < core.Types }

@@ -26,6 +26,7 @@ const (
 	featureProducers
 	featureNack
 	featureValkey9
+	featureTimeSeries
 	featureJSON
 	featureVectorSets
 	featureArrays
@@ -37,7 +38,7 @@ const (
 	allFeatures = featureSketches<<1 - 1
 
 	// moduleFeatures depend on a module or a data type, which the handshake of Redis and Valkey does not reveal.
-	moduleFeatures = featureJSON | featureVectorSets | featureArrays | featureBloom | featureRedisBloom | featureValkeyBloom | featureSketches
+	moduleFeatures = featureTimeSeries | featureJSON | featureVectorSets | featureArrays | featureBloom | featureRedisBloom | featureValkeyBloom | featureSketches
 )
 
 // needs names the oldest servers that have one feature.
@@ -57,6 +58,8 @@ func (f features) needs() string {
 		return "Redis 8.6 with repl-rdb-channel on"
 	case featureNack:
 		return "Redis 8.8 with repl-rdb-channel on"
+	case featureTimeSeries:
+		return "Redis with its timeseries module or a current cachesrv"
 	case featureJSON:
 		return "a JSON module or a current cachesrv"
 	case featureVectorSets:

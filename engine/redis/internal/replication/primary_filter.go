@@ -178,6 +178,8 @@ func CommandFeature(name []byte) features {
 		return featureVectorSets
 	}
 	switch prefix, _, _ := bytes.Cut(name, []byte(".")); string(prefix) {
+	case "TS":
+		return featureTimeSeries
 	case "JSON":
 		return featureJSON
 	case "BF":
@@ -191,6 +193,8 @@ func CommandFeature(name []byte) features {
 // moduleFeature returns the feature that a value of a module type requires.
 func moduleFeature(name string) features {
 	switch name {
+	case "TSDB-TYPE":
+		return featureTimeSeries
 	case "ReJSON-RL":
 		return featureJSON
 	case "array":

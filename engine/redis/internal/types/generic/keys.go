@@ -33,9 +33,9 @@ func keyCommands() []*command.Row {
 		{Name: "randomkey", Arity: 1, Flags: command.ReadOnly, Cats: command.CatKeyspace, Run: cmdRANDOMKEY,
 			Tips:  []string{"request_policy:all_shards", "nondeterministic_output"},
 			Group: "generic", Since: "1.0.0", Cost: "O(1)", Sum: "Returns a random key."},
-		{Name: "rename", Arity: 3, Flags: command.Write, Cats: command.CatKeyspace, Keys: command.FromTo(command.RW|command.Reads|command.Deletes, command.OW|command.Updates), Run: cmdRENAME,
+		{Name: "rename", Arity: 3, Flags: command.Write | command.Linked, Cats: command.CatKeyspace, Keys: command.FromTo(command.RW|command.Reads|command.Deletes, command.OW|command.Updates), Run: cmdRENAME,
 			Group: "generic", Since: "1.0.0", Syntax: "key:key0 newkey:key1", Cost: "O(1)", Sum: "Renames a key, overwriting the destination."},
-		{Name: "renamenx", Arity: 3, Flags: command.Write | command.Fast, Cats: command.CatKeyspace, Keys: command.FromTo(command.RW|command.Reads|command.Deletes, command.OW|command.Inserts), Run: cmdRENAMENX,
+		{Name: "renamenx", Arity: 3, Flags: command.Write | command.Linked | command.Fast, Cats: command.CatKeyspace, Keys: command.FromTo(command.RW|command.Reads|command.Deletes, command.OW|command.Inserts), Run: cmdRENAMENX,
 			Group: "generic", Since: "1.0.0", Syntax: "key:key0 newkey:key1", Cost: "O(1)", Sum: "Renames a key if the destination does not exist.",
 			Past: []command.Change{{Version: "3.2.0", What: "Renaming a key to its own name is not an error."}}},
 		{Name: "scan", Arity: -2, Flags: command.ReadOnly, Cats: command.CatKeyspace, Run: cmdSCAN,
@@ -139,9 +139,14 @@ func cmdRENAME(c *command.Context) error { return rename(c, false) }
 func cmdRENAMENX(c *command.Context) error { return rename(c, true) }
 
 func rename(c *command.Context, nx bool) error {
-	if !c.Tx.Read(c.DB, c.Keys[0]).Ok() {
+	if err := c.LockLinked(c.Keys, true); err != nil {
+		return err
+	}
+	it := c.Tx.Read(c.DB, c.Keys[0])
+	if !it.Ok() {
 		return command.ErrNoKey
 	}
+	renamed := c.Server.Types.Of(it.Type()).Renamed
 	same := bytes.Equal(c.Args[1], c.Args[2])
 	if nx && (same || c.Tx.Find(c.DB, c.Keys[1]).Ok()) {
 		c.Flag(false)
@@ -151,6 +156,9 @@ func rename(c *command.Context, nx bool) error {
 		c.Renewing(c.DB, c.Keys[1])
 		if _, err := c.Tx.Move(c.DB, c.Keys[0], c.DB, c.Keys[1]); err != nil {
 			return command.StoreError(err)
+		}
+		if renamed != nil {
+			renamed(c, c.Keys[0], c.Keys[1])
 		}
 		c.Changed(1)
 		c.Event(command.ClassGeneric, "rename_from", c.Keys[0])
