@@ -96,7 +96,7 @@ func TestFiveCommands(t *testing.T) {
 	}
 }
 
-// TestRemoteAPI covers HTTPS, the kinds of access keys, the audit log, and adding --advertise to a running cache.
+// TestRemoteAPI covers HTTPS, read-only keys and the audit log, in the API and the console, and then adds --advertise.
 func TestRemoteAPI(t *testing.T) {
 	plug := harness.NewNetwork(t)
 	server, app := newHost(t, plug, "a", nil), newHost(t, plug, "a", nil)
@@ -123,6 +123,18 @@ func TestRemoteAPI(t *testing.T) {
 		if !strings.Contains(audit, want) || strings.Count(audit, "\n") != 3 {
 			t.Errorf("the audit log lacks %s:\n%s", want, audit)
 		}
+	}
+
+	for key, result := range map[string]string{"VIEWER": "denied", "ADMIN": "succeeded"} {
+		jar, base := filepath.Join(app.dir, key), "https://"+server.Address+":4443/console/"
+		post := func(page, form string) string {
+			return run(t, app.Command(harness.Need(t, "curl"), "-sSi", "--noproxy", "*", "--cacert", bundle, "-b", jar, "-c", jar, "-d", form, base+page))
+		}
+		if reply := post("login", "key="+key+"&secret=sesame"); !strings.Contains(reply, "; Secure") {
+			t.Errorf("login at the console:\n%s", reply)
+		}
+		post("", "Action=AllowNetworks&Name=sg-office&Networks.member.1=10.1.0.0/16")
+		run(t, exec.Command("grep", "-r", `"key":"`+key+`".*"via":"console","action":"AllowNetworks".*"`+result+`"`, filepath.Join(server.dir, "audit")))
 	}
 
 	pid, at := server.pid("solo"), endpoint{Address: server.Address, Port: 20000}
