@@ -10,6 +10,7 @@ import (
 	"github.com/cachesrv/cachesrv/core/arena"
 	"github.com/cachesrv/cachesrv/core/deque"
 	"github.com/cachesrv/cachesrv/core/dict"
+	"github.com/cachesrv/cachesrv/core/internal/coldlog"
 	"github.com/cachesrv/cachesrv/core/sorted"
 	"github.com/cachesrv/cachesrv/core/stream"
 	"github.com/cachesrv/cachesrv/core/table"
@@ -121,9 +122,18 @@ const (
 
 // disown frees what an item owns, in the background if it is much. The item goes, or gets another value.
 func (s *Store) disown(it Item) {
-	if it.Owns() {
-		s.freeRoot(it.Type(), it.Value())
+	if it.b[1]&(ownsBlocks|isCold) != 0 {
+		s.freeOwned(it.b[1], it.Type(), it.Value())
 	}
+}
+
+// freeOwned frees the structure or the record on disk that the value of an item with these flags refers to.
+func (s *Store) freeOwned(flags byte, t Type, value []byte) {
+	if flags&isCold != 0 {
+		s.tier.log.Release(coldlog.DecodeAddr(value))
+		return
+	}
+	s.freeRoot(t, value)
 }
 
 // freeRoot frees a structure that nobody knows any more. root is copied.

@@ -16,6 +16,7 @@ const MaxTypes = 16
 type typeTable struct {
 	structures [MaxTypes]Structure
 	defined    uint32        // bit n: DefineType was called for type n
+	resident   uint32        // bit n: KeepResident was called for type n
 	used       atomic.Uint32 // bit n: an item of defined type n has been stored, by this process or in the memory file
 }
 
@@ -28,6 +29,9 @@ func (s *Store) DefineType(t Type, bodies Structure) {
 	s.types.structures[t] = bodies
 	s.types.defined |= 1 << t
 }
+
+// KeepResident exempts a type from data tiering, before the store is used.
+func (s *Store) KeepResident(t Type) { s.types.resident |= 1 << t }
 
 // CheckTypes reports a memory file that may hold items of a type that has not been defined. Such a store must not be
 // used, because it cannot free or move them.

@@ -30,6 +30,12 @@
 // An Observer is notified before and after every change of a key (observer.go). A method that modifies an item must
 // call Tx.beforeChange first.
 //
+// # Data tiering
+//
+// With a disk tier (tier.go), a full store demotes values to a log on disk and keeps stubs. Callers never see a stub
+// (cold.go); dispatchers prefetch the values that a command needs (fetch.go). The tier's work mutex comes after the gate
+// and before the evictor, and the log's mutex below all others.
+//
 // # Memory
 //
 // A key of 16 bytes with a value of 32 takes a block of 56 bytes and about 13.7 bytes of table: 70 bytes, 22 of them overhead. A big collection is a

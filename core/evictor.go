@@ -108,6 +108,7 @@ func (s *Store) carry(from, to evict.Policy) {
 		s.evictor.carrying.Lock()
 		defer s.evictor.carrying.Unlock()
 		t := s.NewTx()
+		t.SetAccess(Headers)
 		for db := range s.dbs {
 			if !s.uses(db) {
 				continue
@@ -158,14 +159,28 @@ func (e *evictor) resize(s *Store) {
 
 // MakeRoom evicts until need more bytes fit under the limit. Call it between Enter and Leave, without locks, with an estimate of what
 // the command adds; 0 asks whether there is room at all. ErrFull: nothing (more) may go, or it would not help. Without a limit it
-// costs one load, with one and nothing to do a few more.
-func (t *Tx) MakeRoom(need int) error {
+// costs one load, with one and nothing to do a few more. With a disk tier it first moves values there, and may wait for the disk.
+func (t *Tx) MakeRoom(need int) error { return t.makeRoom(need, true) }
+
+// TryMakeRoom is MakeRoom for event loops: instead of waiting for the disk tier it returns ErrCongested.
+func (t *Tx) TryMakeRoom(need int) error { return t.makeRoom(need, false) }
+
+func (t *Tx) makeRoom(need int, wait bool) error {
 	limit := t.s.evictor.limit.Load()
 	if limit == 0 || t.replays {
 		return nil
 	}
 	if t.s.mem.Active() > t.s.crowding.threshold.Load() {
 		t.assist(limit, need)
+	}
+	if ti := t.s.tier; ti != nil {
+		if congested := t.Congested(need); congested && !wait {
+			return ErrCongested
+		}
+		if ti.spill(t, int64(need), true) {
+			t.s.overLimit(false, t.now)
+			return nil
+		}
 	}
 	if t.s.used()+int64(need) <= limit {
 		if t.s.counts.overSince.Load() != 0 {
@@ -213,6 +228,9 @@ func (s *Store) SetMaxMemory(n int64) {
 
 // Trim evicts what is above the limit, as far as the policy allows. Call it as MakeRoom.
 func (t *Tx) Trim() {
+	if t.s.tier != nil && !t.replays && t.s.tier.spill(t, 0, true) {
+		return
+	}
 	for !t.replays && t.s.excess(t.s.evictor.limit.Load()) && t.evictOne() == nil {
 	}
 }
@@ -230,6 +248,10 @@ func (s *Store) excess(limit int64) bool {
 // Shrink evicts in the background what is above the limit, for memory that no write has made room for: client buffers.
 func (s *Store) Shrink() {
 	e := &s.evictor
+	if s.Demotes() {
+		s.tier.notice(0)
+		return
+	}
 	if s.excess(e.limit.Load()) && s.sweeps() && e.shrinks.Add(1) == 1 {
 		s.start("eviction", s.shrink)
 	}
@@ -260,7 +282,7 @@ func (s *Store) shrinkSome() (more bool) {
 	t.Enter()
 	defer t.Leave()
 	for range few {
-		if !s.excess(s.evictor.limit.Load()) || !s.sweeps() || t.evictOne() != nil {
+		if !s.excess(s.evictor.limit.Load()) || !s.sweeps() || s.Demotes() || t.evictOne() != nil {
 			return false
 		}
 	}

@@ -8,6 +8,9 @@ import "github.com/cachesrv/cachesrv/core/table"
 // length stays: where Resize looks the key up again, this costs next to nothing.
 func (t *Tx) Patch(db int, k Key, it Item) []byte {
 	t.mustHold(k)
+	if it.b[1]&(isCold|isCopy) != 0 {
+		it = t.findResident(db, k, new(table.Probe))
+	}
 	t.beforeChange(db, k, it, Edited)
 	ks := t.s.space(db, k)
 	ks.changing(ks.tab.Index(k.Hash))
@@ -21,6 +24,7 @@ func (t *Tx) SetExpireFound(db int, k Key, it Item, at int64) bool {
 		return t.SetExpire(db, k, at)
 	}
 	t.mustHold(k)
+	it = t.s.item(it.ref) // not a copy or a header
 	t.beforeChange(db, k, it, MetadataChanged)
 	ks := t.s.space(db, k)
 	t.moveExpire(ks, ks.tab.Index(k.Hash), k, it, at)
@@ -30,6 +34,7 @@ func (t *Tx) SetExpireFound(db int, k Key, it Item, at int64) bool {
 // DeleteFound removes an item that was found. Its slot is found by where the item is: no name is compared again.
 func (t *Tx) DeleteFound(db int, k Key, it Item) {
 	ks, p := t.slotOf(db, k, it)
+	it = t.s.item(it.ref) // not a copy or a header
 	t.beforeChange(db, k, it, Replaced)
 	t.deleted(k.Hash)
 	t.s.remove(ks, &p, it)

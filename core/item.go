@@ -33,6 +33,8 @@ const (
 
 	ownsBlocks = 1 << 4 // the value is the root of a structure, see body.go
 	hasParts   = 1 << 5 // parts of the value have an expiry of their own, see parts.go
+	isCold     = 1 << 6 // the value is the address of a record on disk, see cold.go
+	isCopy     = 1 << 7 // never in the arena: a cold item with its value, on the Go heap
 )
 
 // Item is an item as seen under its shard's lock: its bytes alias the store and are valid until Unlock, or until the next change of the
@@ -53,7 +55,7 @@ func (it Item) Enc() Enc   { return Enc(it.b[0] >> 4 & 3) }
 // in the bits; a snapshot may see a mark that was set after it began.
 func (it Item) SetType(t Type) { it.b[0] = it.b[0]&^15 | byte(t)&15 }
 
-// Name is the key, Value the value; both alias the store and must not be written to.
+// Name is the key, Value the value; both alias the store and must not be written to. Value panics for a Cold item.
 func (it Item) Name() []byte  { o, k := it.nameAt(); return it.b[o : o+k : o+k] }
 func (it Item) Value() []byte { o, k := it.nameAt(); return it.b[o+k:] }
 
@@ -94,7 +96,7 @@ func (it Item) Owns() bool  { return it.b[1]&ownsBlocks != 0 }
 func (it Item) Timed() bool { return it.b[1]&hasParts != 0 }
 
 // Size is the bytes of the item's block, rounding included; neither its table slot nor what it owns.
-func (it Item) Size() int { return arena.SizeOf(len(it.b)) }
+func (it Item) Size() int { return arena.SizeOf(cap(it.b)) }
 
 // SlotBytes is an item's share of the hash table: a 64-byte bucket of eight slots, about two thirds full.
 const SlotBytes = 13
@@ -107,8 +109,16 @@ func (it Item) Owned() int64 {
 	return int64(binary.LittleEndian.Uint64(it.Value()))
 }
 
-// Bytes is all memory of the item but its table slot.
-func (it Item) Bytes() int64 { return int64(it.Size()) + it.Owned() }
+// Bytes is all memory of the item but its table slot. For a cold item it is what the item takes once it is promoted.
+func (it Item) Bytes() int64 {
+	switch {
+	case it.b[1]&(ownsBlocks|isCold) == 0:
+		return int64(it.Size())
+	case it.Cold():
+		return int64(it.residentSize())
+	}
+	return int64(it.Size()) + it.Owned()
+}
 
 // optAt is where the optional fields begin.
 func (it Item) optAt() int { return headBytes + int(it.b[1]&isLong) } // isLong is 8: the width of the long lengths

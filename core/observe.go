@@ -61,7 +61,7 @@ func (w *Watch) Append(keys []Key) []Key {
 
 // Watch adds a key, of which the shard must be locked. The name is copied.
 func (t *Tx) Watch(w *Watch, db int, k Key) {
-	t.Find(db, k) // what is already due does not count as expiring later
+	t.Peek(db, k) // what is already due does not count as expiring later
 	o := t.s.observersOf(k)
 	o.mu.Lock()
 	defer o.mu.Unlock()

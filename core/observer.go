@@ -12,7 +12,8 @@ import (
 //
 // BeforeChange and AfterChange come in pairs, one pair for all that a command does to a key. BeforeChange gets the item
 // that the previous AfterChange of the key got. The two items of a pair may be equal, for example after a failed
-// write. Access metadata (the eviction policy's field, Item.SetType) changes without notification.
+// write. Access metadata (the eviction policy's field, Item.SetType) changes without notification, and so does
+// the location of a value under data tiering (see ColdObserver).
 //
 // Observes, BeforeChange and AfterChange run under the lock of the key's shard, concurrently for different shards.
 // Flushed and Swapped run while the store is held exclusively. A callback may read the item it is given, call Store
@@ -162,7 +163,7 @@ func (s *Store) reportExisting(o Observer, view *Tx) {
 					if it := s.item(p.Ref()); o.Observes(c.DB, it.Name()) {
 						c.Key = s.Key(it.Name())
 						o.BeforeChange(c, Item{})
-						o.AfterChange(c, it)
+						o.AfterChange(c, s.observedBy(o, it))
 					}
 				}
 			}
@@ -197,7 +198,7 @@ func (t *Tx) openChange(db int, k Key, it Item, effect Effect) {
 		if c == nil {
 			c = t.changes.add(Change{DB: db, Key: k, Cause: t.Cause, Effect: effect, View: list.view})
 		}
-		o.BeforeChange(c.Change, it)
+		o.BeforeChange(c.Change, t.s.observedBy(o, it))
 	}
 }
 
@@ -244,7 +245,7 @@ func (t *Tx) closeChange(c *openChange) {
 	_, it := t.s.lookup(c.DB, c.Key)
 	for _, o := range t.s.observerList.all {
 		if o.Observes(c.DB, c.Key.Name) {
-			o.AfterChange(c.Change, it)
+			o.AfterChange(c.Change, t.s.observedBy(o, it))
 		}
 	}
 }
@@ -266,7 +267,7 @@ func (s *Store) reportRemoval(db int, it Item, why RemoveReason) {
 	}
 	for _, o := range s.observerList.all {
 		if o.Observes(db, c.Key.Name) {
-			o.BeforeChange(c, it)
+			o.BeforeChange(c, s.observedBy(o, it))
 			o.AfterChange(c, Item{})
 		}
 	}

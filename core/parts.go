@@ -2,6 +2,8 @@
 
 package core
 
+import "github.com/cachesrv/cachesrv/core/table"
+
 // Parts is the caller's knowledge of such values. Both are called under the shard's lock.
 type Parts interface {
 	// NextDue is when the first part is gone, in Unix ms; 0: no part ever is.
@@ -16,7 +18,7 @@ func (s *Store) SetParts(p Parts) { s.parts = p }
 // PlanParts tells the store that the expiries of a value's parts have changed: it marks the item, and the sweeper will call Parts.Expire
 // when the first is due. An item without such parts loses its mark.
 func (t *Tx) PlanParts(db int, k Key) {
-	ks, _, it := t.find(db, k)
+	it, ks := t.findResident(db, k, new(table.Probe)), t.s.space(db, k)
 	if !it.Ok() {
 		return
 	}

@@ -8,9 +8,8 @@ import "github.com/cachesrv/cachesrv/core/table"
 func (t *Tx) Find(db int, k Key) Item {
 	var p table.Probe
 	it := t.meet(db, k, &p)
-	if t.isDue(&p, it) {
-		t.dueForReader(db, k, &p, it)
-		return Item{}
+	if it.Ok() && it.b[1]&(hasExpiry|isCold) != 0 && (it.Cold() || t.Due(it.ExpireAt())) {
+		return t.dueOrCold(db, k, &p, it)
 	}
 	return it
 }
@@ -19,9 +18,8 @@ func (t *Tx) Find(db int, k Key) Item {
 func (t *Tx) Read(db int, k Key) Item {
 	var p table.Probe
 	it := t.meet(db, k, &p)
-	if t.isDue(&p, it) {
-		t.dueForReader(db, k, &p, it)
-		it = Item{}
+	if it.Ok() && it.b[1]&(hasExpiry|isCold) != 0 && (it.Cold() || t.Due(it.ExpireAt())) {
+		it = t.dueOrCold(db, k, &p, it)
 	}
 	policy := t.s.evictor.current()
 	if !it.Ok() {
@@ -29,24 +27,25 @@ func (t *Tx) Read(db int, k Key) Item {
 			policy.Miss(k.Hash)
 		}
 	} else if !t.NoTouch {
-		it.hit(policy, k)
+		t.s.hit(it, policy, k)
 	}
 	return it
 }
 
 // hit counts an access. What stays as it is is not written: other processors may have the item in their caches.
-func (it Item) hit(p *policy, k Key) {
+func (s *Store) hit(it Item, p *policy, k Key) {
 	was := it.Access()
 	if now := p.Hit(k.Hash, was); now != was {
 		it.setAccess(now)
+		s.stored(it).setAccess(now)
 	}
 }
 
 // Touch counts an access; false if the key is not there.
 func (t *Tx) Touch(db int, k Key) bool {
-	it := t.Find(db, k)
+	it := t.Peek(db, k)
 	if it.Ok() && !t.NoTouch {
-		it.hit(t.s.evictor.current(), k)
+		t.s.hit(it, t.s.evictor.current(), k)
 	}
 	return it.Ok()
 }

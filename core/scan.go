@@ -43,7 +43,7 @@ func (t *Tx) scanPlace(db, place int, at uint64, count int, f func(Item)) (next 
 		for steps := 0; ; steps++ {
 			next = ks.tab.Scan(at, func(p table.Probe) {
 				visited++
-				if it := t.s.item(p.Ref()); !t.expired(it) {
+				if it := t.scanned(t.s.item(p.Ref())); it.Ok() {
 					f(it)
 				}
 			})
@@ -127,7 +127,7 @@ func (t *Tx) eachSome(ks *keyspace, w *eachWalk, f func(Item) bool) bool {
 	to := min(w.next+eachBatch, w.space.tab.Buckets())
 	for ; w.next < to; w.next++ {
 		for p := w.space.tab.At(w.next); p.Next(); {
-			if it := t.s.item(p.Ref()); !t.expired(it) && !f(it) {
+			if it := t.scanned(t.s.item(p.Ref())); it.Ok() && !f(it) {
 				return false
 			}
 		}

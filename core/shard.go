@@ -185,7 +185,11 @@ func (s *Store) gone(ks *keyspace, db int, p *table.Probe, it Item, why RemoveRe
 		s.reportRemoval(db, it, why)
 	}
 	if s.listener != nil {
-		s.listener.Removed(db, it, why)
+		shown := it
+		if it.Cold() {
+			shown = it.header()
+		}
+		s.listener.Removed(db, shown, why)
 	}
 	if s.observed.Load() {
 		if l := s.announce(0, db, s.Key(it.Name())); l != nil {
@@ -207,6 +211,9 @@ func (s *Store) freeAll(ks *keyspace, pause func() bool) {
 			it := s.item(p.Ref())
 			if it.Owns() && !s.freeBody(s.body(it), pause) {
 				return
+			}
+			if it.Cold() {
+				s.tier.log.Release(it.addr())
 			}
 			s.mem.Free(it.ref, len(it.b))
 			s.sizes.dying.Add(-int64(it.Size()))

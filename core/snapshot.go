@@ -25,6 +25,7 @@ type Snapshot struct {
 	all  []*keyspaceAt
 
 	apart Apart
+	cold  coldQueue
 
 	// Between, if not nil, is called by Run between pieces of the walk, with nothing locked: it may wait for whatever the sink fills.
 	Between func()
@@ -51,7 +52,7 @@ type walk struct {
 	done  chan struct{} // closed when they have been
 }
 
-// Snapshot begins one: what is in the store at this moment goes to sink, called by one goroutine at a time under a shard's lock, in no
+// Snapshot begins one: what is in the store at this moment goes to sink, called by one goroutine at a time under a shard's lock (a copy of a cold item needs none), in no
 // particular order. sink must copy what it keeps; a slow sink slows writers down, an error ends the snapshot. The caller then
 // calls Run. began, if not nil, runs at the very moment of the snapshot: every change that the journal got before is in it, none that
 // it gets later; it must be quick and leave the store alone. It takes the store exclusively for some µs per shard: not to be
@@ -134,6 +135,10 @@ func (w *walk) hand(ks *keyspace, bucket int) {
 
 // take takes an item that is handed over.
 func (n *Snapshot) take(db int, it Item) {
+	if it.Cold() {
+		n.postpone(db, it)
+		return
+	}
 	if n.apart.Handed != nil {
 		taken, err := n.apart.Handed(db, it)
 		if err != nil {
@@ -143,6 +148,10 @@ func (n *Snapshot) take(db int, it Item) {
 			return
 		}
 	}
+	n.sinkOne(db, it)
+}
+
+func (n *Snapshot) sinkOne(db int, it Item) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.err == nil {
@@ -170,7 +179,9 @@ func (w *walk) give(ks *keyspace, bucket int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for p := ks.tab.At(bucket); n.err == nil && p.Next(); {
-		if it := n.s.item(p.Ref()); n.apart.takes(it) {
+		if it := n.s.item(p.Ref()); it.Cold() {
+			n.postpone(w.db, it)
+		} else if n.apart.takes(it) {
 			w.big, w.bigAt = append(w.big, it), bucket
 		} else {
 			w.given += it.Bytes()
@@ -199,6 +210,7 @@ func (n *Snapshot) Run(ctx context.Context) error {
 		n.walkShards(ctx, all[:same])
 		all = all[same:]
 	}
+	n.readCold(1)
 	t := n.s.NewTx()
 	t.Enter()
 	t.Exclusive(func() { n.s.walk = nil })
@@ -222,6 +234,7 @@ func (n *Snapshot) walkShards(ctx context.Context, left []*keyspaceAt) {
 				n.Between()
 			}
 			n.readAsked()
+			n.readCold(coldBatch)
 			w := ks.walk
 			if n.step(ks) {
 				more = append(more, ks)

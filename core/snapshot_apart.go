@@ -19,7 +19,7 @@ type Apart struct {
 	Handed func(db int, it Item) (taken bool, err error)
 }
 
-func (a *Apart) takes(it Item) bool { return a.Read != nil && it.Bytes() > a.From }
+func (a *Apart) takes(it Item) bool { return a.Read != nil && !it.Cold() && it.Bytes() > a.From }
 
 // ask is a bucket with a big item that somebody wants to change. Until it has been read he is one of those who wait for OnFree.
 type ask struct {
@@ -134,14 +134,18 @@ func (n *Snapshot) readApart(w *walk) {
 		n.s.waiters.end()
 	}()
 	for _, it := range w.big {
-		n.bracket(n.apart.Begin)
-		if !n.failed() {
-			if err := n.apart.Read(w.db, it); err != nil {
-				n.fail(err)
-			}
-		}
-		n.bracket(n.apart.End)
+		n.sinkApart(w.db, it)
 	}
+}
+
+func (n *Snapshot) sinkApart(db int, it Item) {
+	n.bracket(n.apart.Begin)
+	if !n.failed() {
+		if err := n.apart.Read(db, it); err != nil {
+			n.fail(err)
+		}
+	}
+	n.bracket(n.apart.End)
 }
 
 func (n *Snapshot) bracket(f func()) {

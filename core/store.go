@@ -50,6 +50,7 @@ type Store struct {
 	aside    atomic.Pointer[Slots]                     // SetAside; nil: none
 	active   atomic.Bool                               // the sweeper runs
 
+	tier  *tier // set before use, nil without data tiering
 	parts Parts // set before use, nil if values have no parts
 
 	_       [64]byte     // what every request reads lies in other cache lines than what loops change
@@ -102,6 +103,9 @@ func (s *Store) Begin() {
 	s.followActive() // the engine may have counted memory of its own since Open
 	s.start("sweeper", s.sweep)
 	s.start("compactor", s.compactLoop)
+	if s.tier != nil {
+		s.tier.begin()
+	}
 }
 
 // open makes the store, without workers.
@@ -214,8 +218,13 @@ func (s *Store) start(name string, f func()) {
 func (s *Store) Close() {
 	s.closing.Do(func() {
 		close(s.stop)
-		if !s.quiet() {
+		if s.tier != nil && !s.tier.awaitStop() || !s.quiet() {
 			return
+		}
+		if s.tier != nil {
+			if err := s.tier.log.Close(); err != nil {
+				s.tier.report(err)
+			}
 		}
 		s.mem.Close()
 		if s.file != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/puzpuzpuz/xsync/v3"
 
 	"github.com/cachesrv/cachesrv/core/arena"
+	"github.com/cachesrv/cachesrv/core/internal/coldlog"
 )
 
 // Tx is one worker's handle on the store, used by one goroutine at a time and reused for ever. The order of calls is: Enter or
@@ -55,6 +56,10 @@ type Tx struct {
 	logged   int64 // RecordedAt
 
 	changes openChanges // for observers
+
+	access   ValueAccess
+	fetch    *Fetch
+	prepared map[coldlog.Addr]*coldlog.Read // what Prepare has read and not promoted
 }
 
 // NewTx makes a worker's handle.
@@ -311,6 +316,7 @@ func (t *Tx) Unlock() {
 func (t *Tx) Abandon() {
 	t.ready, t.served, t.serving = nil, 0, nil
 	t.group.drop()
+	t.access, t.fetch, t.prepared = Resident, nil, nil
 	t.Unlock()
 	if t.in {
 		t.Leave()

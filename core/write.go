@@ -77,7 +77,8 @@ func (t *Tx) insert(db int, ks *keyspace, k Key, v *Value, sh shape) error {
 // replace gives an item another value; what the old one owned goes.
 func (t *Tx) replace(db int, p *table.Probe, it Item, k Key, v *Value, sh shape) error {
 	var root []byte
-	if it.Owns() {
+	flags := it.b[1]
+	if flags&(ownsBlocks|isCold) != 0 {
 		root = append(root, it.Value()...)
 	}
 	old := it.Type()
@@ -85,7 +86,7 @@ func (t *Tx) replace(db int, p *table.Probe, it Item, k Key, v *Value, sh shape)
 		return err
 	}
 	if root != nil {
-		t.s.freeRoot(old, root)
+		t.s.freeOwned(flags, old, root)
 	}
 	return nil
 }
@@ -163,7 +164,7 @@ func (t *Tx) Resize(db int, k Key, n int, enc Enc) ([]byte, error) {
 		return nil, ErrTooLarge
 	}
 	var p table.Probe
-	it := t.findAt(db, k, &p)
+	it := t.findResident(db, k, &p)
 	if !it.Ok() {
 		return nil, ErrNotFound
 	}
@@ -221,8 +222,9 @@ func (t *Tx) SetCAS(db int, k Key, cas uint64) bool {
 
 // reshape rewrites an item whose optional fields change; its access field is left alone. false: no memory.
 func (t *Tx) reshape(db int, p *table.Probe, it Item, k Key, v *Value) bool {
-	access := it.Access()
-	_, err := t.rewrite(db, p, it, k, v, shapeOf(len(k.Name), v, len(v.Bytes)))
+	access, sh := it.Access(), shapeOf(len(k.Name), v, len(v.Bytes))
+	sh.flags |= it.b[1] & isCold
+	_, err := t.rewrite(db, p, it, k, v, sh)
 	if err == nil {
 		t.s.item(p.Ref()).setAccess(access)
 	}
@@ -245,9 +247,9 @@ func (t *Tx) Delete(db int, k Key) bool {
 // shards must be locked. On an error nothing has changed.
 func (t *Tx) Move(db int, k Key, toDB int, to Key) (bool, error) {
 	if db == toDB && string(k.Name) == string(to.Name) {
-		return t.Find(db, k).Ok(), nil
+		return t.Peek(db, k).Ok(), nil
 	}
-	_, _, it := t.find(db, k)
+	it := t.findResident(db, k, new(table.Probe))
 	if !it.Ok() {
 		return false, nil
 	}
@@ -269,7 +271,7 @@ func (t *Tx) Move(db int, k Key, toDB int, to Key) (bool, error) {
 
 // Copy is Move that leaves the source; it costs what is copied.
 func (t *Tx) Copy(db int, k Key, toDB int, to Key) (bool, error) {
-	_, _, it := t.find(db, k)
+	it := t.findResident(db, k, new(table.Probe))
 	if !it.Ok() {
 		return false, nil
 	}

@@ -18,6 +18,9 @@ var OS FS = system{}
 type system struct{}
 
 func (system) Open(name string, flags int, perm fs.FileMode) (File, error) {
+	if flags&Direct != 0 {
+		return openDirect(name, flags&^(Direct|Passing), perm)
+	}
 	f, err := os.OpenFile(name, flags&^Passing, perm)
 	if err != nil {
 		return nil, err
