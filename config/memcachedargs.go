@@ -50,6 +50,8 @@ type memArgs struct {
 	asked Asked
 	notes []string
 	chunk int64 // -o slab_chunk_max: it only bounds what -I may be
+
+	tiered bool // an ext_path has been taken
 }
 
 func (m *memArgs) set(name, text string) {

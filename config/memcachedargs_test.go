@@ -163,14 +163,6 @@ func TestMemcachedNotes(t *testing.T) {
 	}
 }
 
-// Whoever has given a disk is told that values stay in memory, and which disk is not used.
-func TestExtstoreIsNoSecret(t *testing.T) {
-	call, err := MemcachedArgs("memcached", []string{"-o", "ext_path=/data/file:64G,ext_threads=4,ext_item_age=5,ext_wbuf_size=8"}, nil)
-	if err != nil || len(call.Notes) != 2 || !strings.HasPrefix(call.Notes[0], "extstore is not supported: ") || !strings.Contains(call.Notes[0], "/data/file:64G") {
-		t.Errorf("%q, %v", call.Notes, err)
-	}
-}
-
 // Whatever the words, reading them ends in settings or in words.
 func FuzzMemcachedArgs(f *testing.F) {
 	f.Add("-p 7000 -vvv -l ::1")

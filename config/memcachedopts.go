@@ -119,7 +119,7 @@ var subOptions = []subOption{
 	{name: "ext_wbuf_size", arg: "Missing ext_wbuf_size argument", check: whole("ext_wbuf_size"), take: tunesExtstore},
 	{name: "ext_threads", arg: "Missing ext_threads argument", check: whole("ext_threads"), take: tunesExtstore},
 	{name: "ext_io_depth", arg: "Missing ext_io_depth argument", check: whole("ext_io_depth"), take: tunesExtstore},
-	{name: "ext_item_size", arg: "Missing ext_item_size argument", check: whole("ext_item_size"), take: tunesExtstore},
+	{name: "ext_item_size", arg: "Missing ext_item_size argument", check: whole("ext_item_size"), take: takeExtItemSize},
 	{name: "ext_item_age", arg: "Missing ext_item_age argument", check: whole("ext_item_age"), take: tunesExtstore},
 	{name: "ext_low_ttl", arg: "Missing ext_low_ttl argument", check: whole("ext_low_ttl"), take: tunesExtstore},
 	{name: "ext_drop_unread", take: tunesExtstore},
@@ -142,18 +142,6 @@ var subOptions = []subOption{
 	{name: "ssl_wbuf_size", arg: "Missing ssl_wbuf_size argument", check: whole("ssl_wbuf_size"), why: "TLS records are written along with the replies, at most 64 KB ahead of the client"},
 	{name: "ssl_session_cache", take: yes("ssl-session-cache")}, {name: "ssl_kernel_tls", why: "TLS records are encrypted in this process, by the event loops that send them"},
 	{name: "ssl_min_version", arg: "Missing ssl_min_version argument", check: atMost3("ssl_min_version"), take: text("ssl-min-version")},
-}
-
-// takeExtPath says at the start what whoever relies on a disk must know: the memory that he gives is all there is.
-func takeExtPath(m *memArgs, arg string) error {
-	m.note(fmt.Sprintf("extstore is not supported: nothing is written to %s, and values that do not fit into -m are evicted. Set -m high enough for all values", arg))
-	return nil
-}
-
-// tunesExtstore is for options that without ext_path have no effect in the original either.
-func tunesExtstore(m *memArgs, _ string) error {
-	m.note("the ext_… options of -o are ignored: extstore is not supported, and values stay in memory")
-	return nil
 }
 
 // takeExtended reads the list behind -o, which may be empty.

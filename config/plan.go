@@ -262,6 +262,9 @@ func (s *Settings) check() error {
 			return &Error{s.Source("memory-file"), "memory-file", errors.New("cannot be combined with " + name + ": a memory file is not encrypted")}
 		}
 	}
+	if err := s.checkTier(); err != nil {
+		return err
+	}
 	return s.checkAuth()
 }
 

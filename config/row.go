@@ -100,7 +100,7 @@ type table struct {
 }
 
 var all = withSynonyms(buildTable(
-	about("server", serverRows()), about("memory", memoryRows()), about("redis", redisRows()), about("redis", valkeyRows()), about("memcached", memcachedRows()), about("data", dataRows()),
+	about("server", serverRows()), about("memory", memoryRows()), about("memory", tierRows()), about("redis", redisRows()), about("redis", valkeyRows()), about("memcached", memcachedRows()), about("data", dataRows()),
 	about("others", knownRows()), about("persistence", persistRows()), about("group", groupRows()), about("cluster", clusterRows()), about("tls", tlsRows()), about("encryption", encryptionRows()), about("monitoring", monitoringRows()),
 	about("redis", managedRows()), about("data", filterRows())))
 

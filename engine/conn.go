@@ -285,8 +285,13 @@ func (c *Conn) AwaitStore() {
 	if c.srv.store == nil {
 		return
 	}
+	c.srv.store.OnFree(c.Await())
+}
+
+// Await (owner) suspends until resume is called, from any goroutine. The current request is then fed again.
+func (c *Conn) Await() (resume func()) {
 	c.flags.Or(flagAwait)
-	c.srv.store.OnFree(func() { c.unblock(flagAwait) })
+	return func() { c.unblock(flagAwait) }
 }
 
 func (c *Conn) unblock(flag uint32) {

@@ -104,7 +104,7 @@ func NewServer(store *core.Store, e Engine, o Options) (*Server, error) {
 	s.idleTimeout.Store(int64(o.IdleTimeout))
 	s.protected.Store(o.Protected)
 	s.allowed.Store(&o.Allowed)
-	s.maxClients.Store(int64(raiseFileLimit(o.MaxClients, s.log)))
+	s.maxClients.Store(int64(s.fitClients(o.MaxClients)))
 	b, err := s.newBackend()
 	if err != nil {
 		return nil, err

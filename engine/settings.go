@@ -9,7 +9,7 @@ import (
 
 // SetMaxClients changes the limit of connections; those already there stay. The number of files the system allows bounds it.
 func (s *Server) SetMaxClients(n int) {
-	s.maxClients.Store(int64(raiseFileLimit(n, s.log)))
+	s.maxClients.Store(int64(s.fitClients(n)))
 }
 
 // MaxClients is the limit in force, which the system's limit of files may have lowered.
@@ -45,4 +45,14 @@ func (s *Server) SetProtected(on bool) { s.protected.Store(on) }
 // SetLimits changes the limits of connections that have none of their own.
 func (s *Server) SetLimits(settled ClassLimits, before Limits) {
 	s.limits.Store(&limitSet{settled: settled, before: before})
+}
+
+// fitClients raises the open file limit for n clients and the files of the disk tier, and returns how many clients fit.
+func (s *Server) fitClients(n int) int {
+	files := 0
+	if s.store != nil && s.store.Tiered() {
+		tier := s.store.TierStats()
+		files = int(2 * tier.Size / tier.SegmentBytes) // large values leave segments half empty
+	}
+	return max(raiseFileLimit(n+files, s.log)-files, min(n, 1))
 }

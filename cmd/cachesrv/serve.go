@@ -256,6 +256,10 @@ func openStore(s *config.Settings, log hclog.Logger) (*core.Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the store cannot be opened: %w", err)
 	}
+	if err := openTier(s, store, log); err != nil {
+		store.Close()
+		return nil, err
+	}
 	reportStart(s, store, log)
 	store.SetLFU(int(s.Int("lfu-log-factor")), int(s.Int("lfu-decay-time")))
 	if s.Bool("large-pages") {

@@ -36,7 +36,7 @@ func TestMemcachedLockedMemory(t *testing.T) {
 func TestMemcachedOptionsSay(t *testing.T) {
 	p, ps := port(t)
 	s := harness.Start(t, "memcached", link(t, "memcached"), p, "-p", ps, "-l", "127.0.0.1", "-u", "root", "-N", "4", "-t", "4",
-		"-o", "hashpower=20,hashpower=21,no_hashexpand,ext_path=/nosuch:1G,no_maxconns_fast,ssl_kernel_tls,sock_cookie_id=4,hash_algorithm=xxh3")
+		"-o", "hashpower=20,hashpower=21,no_hashexpand,ext_path=/dev/null/nosuch:1G,no_maxconns_fast,ssl_kernel_tls,sock_cookie_id=4,hash_algorithm=xxh3")
 	s.AwaitReady(t)
 	out := s.Output()
 	for _, name := range []string{"-o hashpower", "-o no_hashexpand", "-o no_maxconns_fast", "-o ssl_kernel_tls", "-o sock_cookie_id", "-o hash_algorithm", "napi-ids"} {
@@ -44,7 +44,7 @@ func TestMemcachedOptionsSay(t *testing.T) {
 			t.Errorf("%s is explained %d times\n%s", name, n, out)
 		}
 	}
-	if !strings.Contains(out, "extstore is not supported: nothing is written to /nosuch:1G") {
+	if !strings.Contains(out, "Data tiering is disabled") || !strings.Contains(out, "/dev/null") {
 		t.Errorf("nobody says that the disk is not used\n%s", out)
 	}
 }

@@ -82,6 +82,7 @@ func (c *census) step(s *core.Store, tx *core.Tx, now time.Time) (done bool) {
 		return true
 	}
 	c.found, c.names = c.found[:0], c.names[:0]
+	defer tx.SetAccess(tx.SetAccess(core.Headers))
 	c.cursor = tx.Scan(c.db, c.cursor, batch, func(it core.Item) {
 		name := it.Name()
 		n := min(len(name), nameKept)

@@ -25,6 +25,7 @@ const (
 	statusAuthContinue status = 0x21
 	statusUnknown      status = 0x81
 	statusNoMemory     status = 0x82
+	statusInternal     status = 0x84
 	statusTemporary    status = 0x86
 )
 

@@ -86,10 +86,13 @@ func (x *call) runFrame(in []byte) int {
 	if x.e.verbose.Load() > 1 {
 		x.e.log.Debug("request", "conn", s.c.ID, "binary", op.name, "key", string(f.key))
 	}
-	if !op.has(opKey) {
+	switch {
+	case !op.has(opKey):
 		op.run(x)
-	} else {
+	case s.tier == nil:
 		x.runKeyed()
+	case x.runKeyedTiered(in[taken:]):
+		return 0
 	}
 	return taken
 }

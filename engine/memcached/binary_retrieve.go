@@ -34,7 +34,7 @@ func (x *call) readFrame(r binaryRead) {
 	x.tx.Looked(x.key, it)
 	hit, size := it.Ok(), 0
 	if hit {
-		wasRead(it)
+		x.wasRead(it)
 		size = it.Size()
 		if p := x.e.store.Segmenter(); p != nil && !r.touch {
 			x.readFrom(p, it)

@@ -34,6 +34,10 @@ type call struct {
 
 	ahead []core.Wanted // keys of requests to come, hashed; alias the read buffer
 
+	// For data tiering: the input after the current retrieval line, and after the current key in that line.
+	afterLine, laterKeys []byte
+	suspended            bool // in this Feed, for the disk tier
+
 	item  itemRecord
 	line  []byte // of the event log
 	tally *tally
@@ -59,6 +63,7 @@ func (x *call) finish() {
 		x.entered = false
 	}
 	x.s, x.cmd, x.body, x.ahead = nil, nil, nil, nil
+	x.afterLine, x.suspended = nil, false
 }
 
 // write appends a reply line.

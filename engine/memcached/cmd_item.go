@@ -58,7 +58,7 @@ func cmdTOUCH(x *call) string {
 		x.tally.inc(touchMisses)
 		return replyNotFound
 	}
-	wasRead(it)
+	x.wasRead(it)
 	x.tally.of(touchHits, it.Size())
 	x.touch(x.key, it, deadline(x.seconds, x.tx.Now()))
 	return replyTouched

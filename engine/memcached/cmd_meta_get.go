@@ -16,6 +16,7 @@ var metaGetCommands = []command{
 // view is an item as mg shows it: as it is, or as it is about to be.
 type view struct {
 	value   []byte // aliases the store
+	size    int    // of the value, which is not read from disk unless it is sent
 	flags   uint32
 	version uint64
 	at      int64 // expiry, Unix ms
@@ -46,7 +47,10 @@ func cmdMG(x *call) string {
 	if m.has('c') {
 		v.version, it = x.version(x.key, it)
 	}
-	v.value, v.hidden = it.Value(), m.has('C') && x.isVersion(it)
+	v.size, v.hidden = it.ValueLen(), m.has('C') && x.isVersion(it)
+	if m.has('v') {
+		v.value = it.Value()
+	}
 	x.show(&v, it, false)
 	x.keep(it, &v)
 	if m.has('l') && !m.has('u') {
@@ -123,7 +127,7 @@ func (x *call) show(v *view, it core.Item, made bool) {
 				v.won = true
 			}
 		case 's':
-			out = appendUint(append(out, ' ', 's'), uint64(len(v.value)))
+			out = appendUint(append(out, ' ', 's'), uint64(v.size))
 		case 't':
 			out = x.appendTTL(out, v.at)
 		case 'c':
@@ -170,7 +174,7 @@ func (x *call) keep(it core.Item, v *view) {
 		marks |= markWon
 	}
 	if marks != v.marks {
-		it.SetType(marks)
+		x.tx.SetType(it, marks)
 	}
 	if x.meta.has('T') {
 		x.touch(x.key, it, v.at)

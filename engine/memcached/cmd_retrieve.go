@@ -19,13 +19,14 @@ var retrievalCommands = []command{
 
 // retrieval is a retrieval command whose keys are being read.
 type retrieval struct {
-	cmd     *command
-	seconds int64 // the new expiry of gat
-	failed  bool  // a key was too long: the rest of the line is thrown away
-	ended   bool  // a zero byte ended the words: the rest of the line is thrown away
-	whole   bool  // the line has arrived up to its end
-	lastKey bool  // the key being answered is the last one of a complete line
-	closed  bool  // END has been written together with the last value
+	cmd        *command
+	seconds    int64 // the new expiry of gat
+	failed     bool  // a key was too long: the rest of the line is thrown away
+	unreadable bool  // with failed: the reason was a value that could not be read from disk
+	ended      bool  // a zero byte ended the words: the rest of the line is thrown away
+	whole      bool  // the line has arrived up to its end
+	lastKey    bool  // the key being answered is the last one of a complete line
+	closed     bool  // END has been written together with the last value
 }
 
 // retrieve answers a complete retrieval line: line is in up to its newline at nl, pos is behind the verb. It stops
@@ -73,7 +74,7 @@ func (x *call) openKeys(r *retrieval, line []byte, pos int) (string, int) {
 }
 
 // answerKeys answers the words of line from pos up to end, which is the line's end or a space in it, and returns the
-// position behind the last key. It stops early at a key that is too long and when the output is full.
+// position behind the last key. It stops early at a key that is too long, when the output is full, and to wait for the disk tier.
 func (x *call) answerKeys(r *retrieval, line []byte, pos, end int) int {
 	var ahead []core.Wanted
 	for {
@@ -89,14 +90,20 @@ func (x *call) answerKeys(r *retrieval, line []byte, pos, end int) int {
 			ahead = x.lookAhead(line[:end], pos)
 		}
 		var k core.Key
-		if pos = next; len(ahead) > 0 {
+		if len(ahead) > 0 {
 			k, ahead = ahead[0].Key, ahead[1:]
 		} else {
 			k = x.keyOf(name)
 		}
 		r.lastKey = r.whole && next == end
-		x.answerKey(r, k)
-		if x.w.Full() {
+		if x.s.tier == nil {
+			x.answerKey(r, k)
+		} else if x.answerKeyTiered(r, k, line[next:end]) {
+			return pos
+		} else if r.failed {
+			return end
+		}
+		if pos = next; x.w.Full() {
 			return pos
 		}
 	}
@@ -105,6 +112,10 @@ func (x *call) answerKeys(r *retrieval, line []byte, pos, end int) int {
 // closeKeys writes the last line of the reply.
 func (x *call) closeKeys(r *retrieval) {
 	x.s.state = atLine
+	if r.unreadable {
+		x.write("SERVER_ERROR " + textUnreadable)
+		return
+	}
 	if r.failed {
 		x.write(replyBadFormat)
 		return
@@ -142,7 +153,8 @@ func (x *call) moreKeys(in []byte) int {
 		x.closeKeys(r)
 		return nl + 1
 	}
-	if nl >= 0 {
+	if x.afterLine = nil; nl >= 0 {
+		x.afterLine = in[nl+1:]
 		return x.lastKeys(r, in, nl)
 	}
 	if zero := bytes.IndexByte(in, 0); zero >= 0 {
@@ -200,7 +212,7 @@ func (x *call) answerKey(r *retrieval, k core.Key) {
 		x.watchedFetch(name, it)
 	}
 	if hit {
-		wasRead(it)
+		x.wasRead(it)
 		size = it.Size()
 		if p := x.e.store.Segmenter(); p != nil && !r.cmd.has(flagTouch) {
 			x.readFrom(p, it)

@@ -19,7 +19,7 @@ var statsReports = []command{
 	{name: "cachedump", min: 2, flags: flagData | flagText, run: cmdCachedump, syntax: "stats cachedump <class> <limit>", about: "Keys of a size class, at most 2 MB of them."},
 	{name: "top", min: 2, flags: flagData | flagText, run: cmdStatsTop, syntax: "stats top [prefixes|bigkeys|hotkeys] [<count>]", about: "Memory by key prefix, the largest keys and the hottest keys; 10 lines each."},
 	{name: "advise", min: 2, flags: flagText, run: cmdStatsAdvise, syntax: "stats advise", about: "Estimated hit rate with half and double the memory, and with other policies."},
-	{name: "extstore", min: 2, flags: flagText, run: cmdStatsNothing, syntax: "stats extstore", about: "Empty: items are never on disk."},
+	{name: "extstore", min: 2, flags: flagText, run: cmdStatsNothing, syntax: "stats extstore", about: "Empty: the general statistics cover the disk tier."},
 }
 
 func cmdSTATS(x *call) string {

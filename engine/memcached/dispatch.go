@@ -27,6 +27,7 @@ func (x *call) request(in []byte, nl int) int {
 	}
 	x.s.settle()
 	if cmd.has(flagKeys) {
+		x.afterLine = in[nl+1:]
 		return x.retrieve(cmd, line, pos, nl)
 	}
 	if cmd.meta != nil {
@@ -84,8 +85,14 @@ func (x *call) dispatch(cmd *command, in []byte, nl int) int {
 		}
 	}
 	mark := len(x.w.Out)
-	if reply == "" {
+	switch wait := false; {
+	case reply != "":
+	case x.s.tier == nil || cmd.key == 0:
 		reply = x.run()
+	default:
+		if reply, wait = x.runTiered(x.args[cmd.key], in[taken:], x.run); wait {
+			return 0
+		}
 	}
 	switch {
 	case x.quiet:
@@ -173,6 +180,6 @@ func (x *call) lockKey() {
 	x.tx.Used(0, x.key, !x.cmd.has(flagKeys|flagRead))
 	x.tx.Lock1(x.key)
 	if x.e.watch.wants(watchFetch) {
-		x.watchedFetch(x.key.Name, x.tx.Find(0, x.key))
+		x.watchedFetch(x.key.Name, x.tx.Peek(0, x.key))
 	}
 }

@@ -78,6 +78,7 @@ func (x *call) moreDump() int {
 		x.s.c.AwaitStore()
 		return 0
 	}
+	defer x.tx.SetAccess(x.tx.SetAccess(core.Headers))
 	d := &x.s.dump
 	for !x.w.Full() {
 		d.cursor = x.tx.Scan(0, d.cursor, dumpChunk, func(it core.Item) {
@@ -154,6 +155,7 @@ func (x *call) appendCachedump(class int, limit uint32) {
 		return
 	}
 	shown, start := uint32(0), len(x.w.Out)
+	defer x.tx.SetAccess(x.tx.SetAccess(core.Headers))
 	x.tx.Each(0, func(it core.Item) bool {
 		if classID(it.Size()) != class {
 			return true
@@ -164,7 +166,7 @@ func (x *call) appendCachedump(class int, limit uint32) {
 		} else {
 			out = appendEscaped(out, it.Name()) // it must not look like lines of the reply
 		}
-		out = appendUint(append(out, " ["...), uint64(len(it.Value())))
+		out = appendUint(append(out, " ["...), uint64(it.ValueLen()))
 		out = appendUint(append(out, " b; "...), uint64(it.ExpireAt()/1000))
 		x.w.Out = append(out, " s]\r\n"...)
 		shown++

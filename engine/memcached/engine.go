@@ -141,7 +141,7 @@ func (e *Engine) Open(c *engine.Conn) engine.Session {
 	if e.watch.wants(watchConn) {
 		e.watchedConn(c, true)
 	}
-	return &session{e: e, c: c}
+	return e.newSession(&session{e: e, c: c})
 }
 
 // Refusal implements engine.Engine.

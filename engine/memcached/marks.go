@@ -14,9 +14,9 @@ const (
 )
 
 // wasRead notes that an item was read, with its shard locked. It writes only at the first read after the item was stored.
-func wasRead(it core.Item) {
+func (x *call) wasRead(it core.Item) {
 	if marks := it.Type(); marks&markRead == 0 {
-		it.SetType(marks | markRead)
+		x.tx.SetType(it, marks|markRead)
 	}
 }
 

@@ -58,8 +58,14 @@ func (x *call) metaRequest(cmd *command, in, line []byte, pos, nl int) int {
 			return 0
 		}
 	}
-	if reply == "" {
+	switch wait := false; {
+	case reply != "":
+	case x.s.tier == nil || cmd.key == 0:
 		reply = x.runMeta()
+	default:
+		if reply, wait = x.runTiered(x.meta.key, in[taken:], x.runMeta); wait {
+			return 0
+		}
 	}
 	if reply != "" {
 		x.write(reply)

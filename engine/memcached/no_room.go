@@ -26,7 +26,7 @@ func (x *call) turnAway(name []byte, why error, cmd string) {
 		x.watchedStore(name, status, cmd, 0, 0)
 	}
 	if x.cmd.has(flagReplace) && x.e.watch.wants(watchFetch) {
-		x.watchedFetch(name, x.tx.Find(0, x.key))
+		x.watchedFetch(name, x.tx.Peek(0, x.key))
 	}
 	x.notTaken(why)
 	x.tx.Unlock()

@@ -464,6 +464,9 @@ func (r *replica) applyRecord(words [][]byte) error {
 			return r.noRoom()
 		}
 	case "append", "prepend":
+		if tx.Prepare(0, x.key) != nil {
+			return r.noRoom()
+		}
 		if it := tx.Find(0, x.key); it.Ok() {
 			if _, joined := x.join(it, word == "prepend"); !joined {
 				return r.noRoom()

@@ -109,6 +109,7 @@ func (e *Engine) takeCensus(tx *core.Tx) *census {
 	store := e.store
 	p := store.Segmenter()
 	c, seen := new(census), 0
+	defer tx.SetAccess(tx.SetAccess(core.Headers))
 	tx.Each(0, func(it core.Item) bool {
 		class, s := classID(it.Size())&(classLimit-1), evict.Cold
 		if p != nil {

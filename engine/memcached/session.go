@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/internal/tierwait"
 )
 
 // state is what the next bytes of a connection are.
@@ -38,6 +39,8 @@ type session struct {
 	login             // who the client is, and what it speaks
 	keys    retrieval // inKeys
 	dump    dump      // inDump
+
+	tier *tierwait.Waiter // nil without a disk tier
 
 	peerHost, peerPort string // of a replica: where it says that it is
 	peerHistory        bool   // of a replica: it has asked for the history, so it can continue under another id

@@ -90,7 +90,7 @@ func (x *call) reportSettings() {
 	x.statZeros("worker_logbuf_size", "read_buf_mem_limit")
 	x.statBool("track_sizes", e.trackOn.Load(), "yes", "no")
 	x.stat("inline_ascii_response", "no")
-	x.reportNoExtstore()
+	x.reportExtstore()
 	x.reportTLS()
 	x.stat("num_napi_ids", "(null)")
 	x.stat("memory_file", cmp.Or(c.Get("memory-file"), "(null)"))
@@ -119,10 +119,14 @@ func (x *call) reportTLS() {
 	x.stat("ssl_min_version", [...]string{"tlsv1.0", "tlsv1.1", "tlsv1.2", "tlsv1.3"}[c.Int("ssl-min-version")])
 }
 
-// reportNoExtstore writes the settings of the original's store on a flash disk, which there is not here, as it shows them when it is off.
-func (x *call) reportNoExtstore() {
+// reportExtstore writes the settings of memcached's extstore. Those that the disk tier ignores have memcached's defaults.
+func (x *call) reportExtstore() {
+	itemSize := "512"
+	if x.e.store.Tiered() {
+		itemSize = x.e.conf.Get("tier-min-value-size")
+	}
 	for _, s := range [][2]string{
-		{"ext_item_size", "512"}, {"ext_item_age", "4294967295"}, {"ext_low_ttl", "0"}, {"ext_recache_rate", "2000"}, {"ext_wbuf_size", "4194304"},
+		{"ext_item_size", itemSize}, {"ext_item_age", "4294967295"}, {"ext_low_ttl", "0"}, {"ext_recache_rate", "2000"}, {"ext_wbuf_size", "4194304"},
 		{"ext_compact_under", "0"}, {"ext_drop_under", "0"}, {"ext_max_sleep", "1000000"}, {"ext_max_frag", "0.80"},
 		{"slab_automove_freeratio", "0.010"}, {"ext_drop_unread", "no"},
 	} {
@@ -164,6 +168,7 @@ func (x *call) reportTuning() {
 // reportSizes counts items in steps of 32 bytes.
 func (x *call) reportSizes() {
 	counts := map[int]int64{}
+	defer x.tx.SetAccess(x.tx.SetAccess(core.Headers))
 	x.tx.Each(0, func(it core.Item) bool {
 		counts[(it.Size()+31)/32*32]++
 		return true

@@ -29,11 +29,12 @@ type reading struct {
 	conns, most  int // current and maximum connections
 	store        core.Stats
 	memory       core.Memory
+	tier         core.TierStats
 	user, system time.Duration // of CPU
 }
 
 func (e *Engine) reading() *reading {
-	r := &reading{e: e, now: time.Now(), most: int(e.conf.Int("maxclients")), store: e.store.Stats(), memory: e.store.Memory()}
+	r := &reading{e: e, now: time.Now(), most: int(e.conf.Int("maxclients")), store: e.store.Stats(), memory: e.store.Memory(), tier: e.store.TierStats()}
 	if server := e.server.Load(); server != nil {
 		r.net, r.conns, r.most = server.Stats(), server.Count(), server.MaxClients()
 	}
@@ -72,7 +73,7 @@ func (e *Engine) Samples(give func(stat.Sample)) {
 	e.insight.Samples(tx, int(e.conf.Int("metrics-prefixes")), insight.Names{}, give)
 }
 
-var generalRows = slices.Concat(serverRows, countRows, trafficRows, storeRows, udpRows, replicationRows, groupRows)
+var generalRows = slices.Concat(serverRows, countRows, trafficRows, storeRows, tierRows, udpRows, replicationRows, groupRows)
 
 // monitoringRows are metrics that stats does not report.
 var monitoringRows = append(delivery.Rows[*reading](), stat.Gauge("up", "1 while the server responds.", "", func(*reading) any { return 1 }))

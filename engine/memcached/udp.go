@@ -37,7 +37,7 @@ func (e *Engine) Datagram(w *engine.Worker, c *engine.Conn, in []byte) (size int
 		e.udp.dropped.Add(1)
 		return 0
 	}
-	x, s := e.callOf(w), &session{e: e, c: c, datagram: true}
+	x, s := e.callOf(w), e.newSession(&session{e: e, c: c, datagram: true})
 	x.s, x.w, x.tx = s, w, w.Tx
 	w.Tx.Enter()
 	x.entered = true

@@ -15,7 +15,7 @@ func (x *call) watchedFetch(name []byte, it core.Item) {
 	class, size := 0, 0
 	line := appendEscaped(append(x.line[:0], "item_get key="...), name)
 	if it.Ok() {
-		class, size = classID(it.Size()), len(it.Value())
+		class, size = classID(it.Size()), it.ValueLen()
 		line = append(line, " status=found clsid="...)
 	} else {
 		line = append(line, " status=not_found clsid="...)
@@ -29,8 +29,8 @@ func (x *call) watchedFetch(name []byte, it core.Item) {
 func (x *call) watchedStore(name []byte, status, cmd string, seconds int64, size int) {
 	class, ttl := 0, max(0, seconds)
 	if status == "stored" {
-		if it := x.tx.Find(0, x.key); it.Ok() {
-			class, size, ttl = classID(it.Size()), len(it.Value()), 0
+		if it := x.tx.Peek(0, x.key); it.Ok() {
+			class, size, ttl = classID(it.Size()), it.ValueLen(), 0
 			if at := it.ExpireAt(); at > 0 {
 				ttl = x.ttlOf(at)
 			}
@@ -53,7 +53,7 @@ func (x *call) watchedDelete(it core.Item, cmd string) {
 	line := appendEscaped(append(x.line[:0], "deleted key="...), it.Name())
 	line = append(append(line, " cmd="...), cmd...)
 	line = appendUint(append(line, " clsid="...), uint64(classID(it.Size())))
-	x.line = appendUint(append(line, " size="...), uint64(len(it.Value())))
+	x.line = appendUint(append(line, " size="...), uint64(it.ValueLen()))
 	x.e.watch.tell(watchDelete, time.Now().UnixMicro(), x.line)
 }
 
@@ -154,7 +154,7 @@ func (e *Engine) Removed(_ int, it core.Item, why core.RemoveReason) {
 	}
 	line = appendUint(append(line, " la="...), uint64(e.store.SinceUse(it)))
 	line = appendUint(append(line, " clsid="...), uint64(classID(it.Size())))
-	line = appendUint(append(line, " size="...), uint64(len(it.Value())))
+	line = appendUint(append(line, " size="...), uint64(it.ValueLen()))
 	e.watch.tell(watchEvict, time.Now().UnixMicro(), line)
 }
 

@@ -47,7 +47,7 @@ func startLogged(t *testing.T, dir string, settings ...string) (*logged, error) 
 		}
 	}
 	l.set.Note("dir", dir)
-	store, err := core.Open(core.Options{Shards: 64, NoActiveSweep: true})
+	store, err := openTestStore(core.Options{Shards: 64, NoActiveSweep: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -47,8 +47,9 @@ type Applier struct {
 	c    *client
 	late bool // skip Pub/Sub messages: they were delivered when they were recorded
 
-	group  *transaction // the commands queued since MULTI; nil outside a transaction
-	inside int          // commands since the store was entered
+	group  *transaction     // the commands queued since MULTI; nil outside a transaction
+	later  []replay.Command // those of the window after the current one
+	inside int              // commands since the store was entered
 
 	parser resp.Parser // used by Feed
 	window [replay.Window]replay.Command
@@ -58,6 +59,7 @@ type Applier struct {
 func (e *Engine) NewApplier(applied int64) *Applier {
 	c := e.internalClient()
 	e.authorize(c)
+	c.awaitsTier()
 	c.Tx.Replay(true)
 	return &Applier{c: c, Result: replay.Result{Applied: applied}}
 }
@@ -116,11 +118,15 @@ func (a *Applier) run(list []replay.Command) error {
 		if a.inside++; a.inside == 1 {
 			a.c.Tx.Enter()
 		}
+		a.later = list[i+1:]
 		if err := a.one(&list[i]); err != nil {
 			a.Rest()
 			return err
 		}
 		a.c.ahead = a.c.ahead[min(1, len(a.c.ahead)):]
+	}
+	if a.inside > 0 {
+		a.c.Tx.Spill()
 	}
 	return nil
 }
@@ -303,7 +309,7 @@ func (a *Applier) command(cmd *command.Row, at int64) error {
 			if err := a.await(); err != nil {
 				return err
 			}
-		case err != nil && a.Strict:
+		case err != nil && (a.Strict || isUnreadable(err)): // skipping it would leave other data than the source has
 			return failedAt(at, cmd, err)
 		case err != nil && cmd.Flags&command.MustApply != 0:
 			return &replay.Error{At: at, Why: err}
@@ -317,6 +323,9 @@ func (a *Applier) command(cmd *command.Row, at int64) error {
 }
 
 func failedAt(at int64, cmd *command.Row, err error) error {
+	if cold := new(core.ColdError); errors.As(err, &cold) {
+		err = cold.Err // without the key, because health probes show the reason
+	}
 	return &replay.Error{At: at, Why: fmt.Errorf("%s failed: %w", cmd.Full, err)}
 }
 
@@ -362,7 +371,7 @@ func (a *Applier) all(t *transaction, at int64) (wrong error) {
 		c.findKeys(q.Cmd)
 		c.W.Out = c.W.Out[:0]
 		if err := c.perform(q.Cmd); err != nil {
-			if a.Strict {
+			if a.Strict || isUnreadable(err) {
 				wrong = failedAt(at, q.Cmd, err)
 				break
 			}
@@ -385,9 +394,17 @@ func (a *Applier) all(t *transaction, at int64) (wrong error) {
 	return wrong
 }
 
-// await leaves the store and waits until the keys that a command needs are released.
+// await leaves the store and waits until the keys that a command needs are released, or read from disk.
 func (a *Applier) await() error {
 	e, free := a.c.e, make(chan struct{})
+	if w := a.c.tier; w.Waits() {
+		ahead := lookahead{db: a.c.DB}
+		for i := 0; i < len(a.later) && a.c.prefetchLater(a.later[i].Words, &ahead); i++ {
+		}
+		w.Suspend(e.store, func() { close(free) })
+	} else {
+		e.store.OnFree(func() { close(free) })
+	}
 	a.c.Tx.Leave()
 	defer func() {
 		a.c.Tx.Enter()
@@ -395,7 +412,6 @@ func (a *Applier) await() error {
 			a.c.run.start = e.clock() // the wait does not count as command time
 		}
 	}()
-	e.store.OnFree(func() { close(free) })
 	select {
 	case <-free:
 		return nil

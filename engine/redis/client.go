@@ -7,6 +7,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/internal/tierwait"
 	"github.com/cachesrv/cachesrv/engine/redis/acl"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
@@ -54,8 +55,9 @@ type client struct {
 	route    clusternode.Session
 	public   public
 
-	watch  *core.Watch // keys of WATCH, nil without
-	script *runner     // of an agent: the script that it works for
+	watch  *core.Watch      // keys of WATCH, nil without
+	tier   *tierwait.Waiter // nil without a disk tier, and for clients that cannot be suspended
+	script *runner          // of an agent: the script that it works for
 
 	logged   uint64 // position of its last change in the log
 	short    int64  // bytes that the current command lacks, with errRoom

@@ -32,6 +32,7 @@ type debugSub struct {
 func debugSubs() []debugSub {
 	return []debugSub{
 		{"change-repl-id", 2, debugOK, []string{"CHANGE-REPL-ID", "    No effect; accepted for compatibility."}},
+		{"demote", 2, debugDEMOTE, []string{"DEMOTE", "    Move all values to the disk tier that can move, and return how many are there."}},
 		{"digest", 2, debugDIGEST, []string{"DIGEST", "    Return a digest of all data."}},
 		{"digest-value", -2, debugDIGESTVALUE, []string{"DIGEST-VALUE <key> [<key> ...]", "    Return a digest of each given key's value."}},
 		{"error", 3, debugERROR, []string{"ERROR <text>", "    Reply with <text> as an error."}},
@@ -185,7 +186,7 @@ func debugPOPULATE(c *client) error {
 		k := c.e.store.Key(name)
 		c.Tx.Lock1(k)
 		var err error
-		if !c.Tx.Find(c.DB, k).Ok() {
+		if !c.Tx.Peek(c.DB, k).Ok() {
 			if err = c.Tx.Put(c.DB, k, core.Value{Bytes: value}); err == nil {
 				c.Changed(1)
 				if c.Tx.Journalling() {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/internal/tierwait"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 	"github.com/cachesrv/cachesrv/engine/redis/persistence"
@@ -39,7 +40,7 @@ const (
 var sections = []section{
 	{name: "Server", rows: serverRows},
 	{name: "Clients", rows: clientRows},
-	{name: "Memory", rows: memoryRows},
+	{name: "Memory", rows: slices.Concat(memoryRows, tierwait.Rows(func(r *reading) core.TierStats { return r.e.store.TierStats() }))},
 	{name: "Persistence", rows: slices.Concat(persistenceRows, saveRows, appendOnlyRows, backupRows, loadingRows)},
 	{name: "Stats", rows: statsRows},
 	{name: "Replication", rows: fromReplication(slices.Concat(replication.ReplicationRows, replication.GroupRows))},

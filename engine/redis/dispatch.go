@@ -59,6 +59,9 @@ func (c *client) Feed(w *engine.Worker, in []byte) (taken int) {
 			c.e.shared.Events.Deliver()
 		}
 		if c.parked {
+			if c.tier.Waits() {
+				c.suspendForTier(in[taken+n:])
+			}
 			if c.waits {
 				c.waits = false
 				taken += n
@@ -340,6 +343,10 @@ var errHeld error = command.ReplyError("BUSY the keys are locked by a script")
 // awaitStore suspends the connection until the store, or what is held for long of it, is free; the request then comes again. While a script is
 // overdue there is an error instead.
 func (c *client) awaitStore() error {
+	if c.tier.Waits() { // Feed suspends it, knowing the requests that follow
+		c.parked = true
+		return nil
+	}
 	if c.e.scripts.busy.Load() > 0 {
 		return c.e.scripts.busyError()
 	}

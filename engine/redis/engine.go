@@ -125,6 +125,9 @@ func newEngine(store *core.Store, settings *config.Settings, log hclog.Logger, f
 	if err := e.table.Types.Define(store); err != nil {
 		return nil, err
 	}
+	if store.Tiered() {
+		tierRows(e.table.All)
+	}
 	e.shared.Init(store, settings, log, e.table)
 	e.scripts = newScripting(e)
 	e.snapshots.Init(host{e}, &e.shared, &e.data, &e.scripts.functions)
@@ -200,6 +203,7 @@ func (e *Engine) Name() string { return "redis" }
 func (e *Engine) Open(conn *engine.Conn) engine.Session {
 	c := &client{}
 	c.init(e, conn)
+	c.awaitsTier()
 	c.logOut()
 	c.recognize()
 	return c

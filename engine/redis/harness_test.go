@@ -31,10 +31,18 @@ type rig struct {
 	store *core.Store
 	set   *config.Settings
 	e     *Engine
+
+	// With a disk tier, see feedTiered.
+	warm        bool
+	lastCommand string
+	repeats     int
 }
 
 // testFamilies are the families of the rigs' engines. Only sequential tests may replace them, with useFamilies.
 var testFamilies = familiesFor
+
+// openTestStore opens the stores of the rigs. Only sequential tests may replace it, with useTier.
+var openTestStore = core.Open
 
 func newRig(t testing.TB, o core.Options) *rig {
 	t.Helper()
@@ -48,7 +56,7 @@ func newRig(t testing.TB, o core.Options) *rig {
 		t.Fatal(err)
 	}
 	r.set.Note("dir", t.TempDir())
-	store, err := core.Open(o)
+	store, err := openTestStore(o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,10 +112,39 @@ func (f *fake) feed(in string) string {
 	}
 	f.worker.Tx.Leave()
 	f.worker.Out = f.worker.Out[:0]
+	if f.rig.store.Tiered() {
+		return f.feedTiered(in)
+	}
 	if n := f.Feed(f.worker, []byte(in)); n != len(in) {
 		f.rig.t.Fatalf("Feed took %d of %d bytes of %q", n, len(in), in)
 	}
 	return string(f.worker.Out)
+}
+
+// feedTiered feeds requests until they have run, as a loop does after each wake-up. If the rig is cold, all values move to
+// disk first.
+func (f *fake) feedTiered(in string) string {
+	f.rig.t.Helper()
+	if command := in[:min(len(in), 20)]; !f.rig.warm && (command != f.rig.lastCommand || f.rig.repeats >= 64) {
+		f.rig.demoteAll()
+		f.rig.lastCommand, f.rig.repeats = command, 0
+	}
+	f.rig.repeats++ // long runs of one command are sampled, to save time
+	for rest, end := []byte(in), time.Now().Add(longestWait); ; time.Sleep(20 * time.Microsecond) {
+		if rest = rest[f.Feed(f.worker, rest):]; len(rest) == 0 {
+			return string(f.worker.Out)
+		}
+		if time.Now().After(end) {
+			f.rig.t.Fatalf("Feed does not take %.100q", rest)
+		}
+	}
+}
+
+func (r *rig) demoteAll() int64 {
+	tx := r.store.NewTx()
+	tx.Enter()
+	defer tx.Leave()
+	return tx.DemoteAll()
 }
 
 // want is do with the reply that must come.

@@ -103,6 +103,7 @@ func (e host) NewKeyRemover(wanted func() bool) clusternode.KeyRemover {
 		a.inside = 1
 		defer a.Rest()
 		c.Args = append(c.Args[:0], name)
+		defer c.Tx.SetAccess(c.Tx.SetAccess(core.Headers))
 		cursor = c.Tx.ScanSlot(db, slot, cursor, count, func(it core.Item) { c.Args = append(c.Args, bytes.Clone(it.Name())) })
 		if len(c.Args) == 1 {
 			return cursor, nil

@@ -2,7 +2,12 @@
 
 package redis
 
-import "github.com/cachesrv/cachesrv/engine/redis/internal/command"
+import (
+	"errors"
+
+	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+)
 
 // makeRoom evicts what a write that is about to be run needs. Nothing may be locked.
 func (c *client) makeRoom(cmd *command.Row) error {
@@ -10,7 +15,11 @@ func (c *client) makeRoom(cmd *command.Row) error {
 		return nil
 	}
 	need := c.estimate(cmd)
-	fits := c.fit(int64(need))
+	err := c.Tx.TryMakeRoom(need)
+	if err != nil && errors.Is(err, core.ErrCongested) {
+		return c.throttle(cmd, need)
+	}
+	fits := c.admits(int64(need), err == nil)
 	if c.track != nil && !c.replyOff && !c.skip {
 		c.track.deliver() // what was evicted for the command comes before its reply
 	}
@@ -25,8 +34,10 @@ func (c *client) makeRoom(cmd *command.Row) error {
 const overdraft = 1 << 20
 
 // fit evicts for a write of n bytes and reports whether it may run. Nothing may be locked.
-func (c *client) fit(n int64) bool {
-	fits := c.Tx.MakeRoom(int(n)) == nil
+func (c *client) fit(n int64) bool { return c.admits(n, c.Tx.MakeRoom(int(n)) == nil) }
+
+// admits is fit after the eviction.
+func (c *client) admits(n int64, fits bool) bool {
 	c.overdrawn = !fits && n <= overdraft && c.e.store.Evicts() && c.Tx.Fits(0)
 	return fits || c.overdrawn
 }
@@ -65,8 +76,8 @@ func (c *client) growth(name []byte, n int) int {
 	if !c.Tx.TryLock1(k) {
 		return n
 	}
-	if it := c.Tx.Find(c.DB, k); it.Ok() {
-		n = max(n-len(it.Value()), 0)
+	if it := c.Tx.Peek(c.DB, k); it.Ok() {
+		n = max(n-it.ValueLen(), 0)
 	}
 	c.Tx.Unlock()
 	return n
@@ -82,7 +93,7 @@ const mostTries = 3
 // nothing can be evicted: they are refused only where nothing ever is, else the next write makes up for it.
 func (c *client) NeedRoom(n int64) error {
 	if c.script != nil || c.multi != nil && c.multi.Running {
-		if c.e.store.Evicts() {
+		if c.e.store.Evicts() || c.e.store.Demotes() {
 			return nil
 		}
 		return command.ErrOOM

@@ -205,6 +205,7 @@ func (c Request) recordUnlinks(db, slot int) {
 	}
 	defer func(was int) { c.DB = was }(c.DB)
 	c.DB = db
+	defer c.Tx.SetAccess(c.Tx.SetAccess(core.Headers))
 	var list [][][]byte
 	c.Tx.EachInSlot(db, slot, func(it core.Item) bool {
 		c.Notice(command.ClassGeneric, "del", core.Key{Name: it.Name()})

@@ -119,7 +119,7 @@ func (c Request) NeedsMark(cmd *command.Row, r *Routes) int {
 	}
 	defer c.Tx.Unlock()
 	for _, k := range c.Keys {
-		if !c.Tx.Find(c.DB, k).Ok() {
+		if !c.Tx.Peek(c.DB, k).Ok() {
 			return slot
 		}
 	}

@@ -219,7 +219,7 @@ func (c Request) CheckKeys(keys []core.Key) error {
 	}
 	here, missing := false, false
 	for _, k := range keys {
-		if c.Tx.Find(c.DB, k).Ok() {
+		if c.Tx.Peek(c.DB, k).Ok() {
 			here = true
 		} else {
 			missing = true

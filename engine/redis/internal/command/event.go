@@ -70,7 +70,7 @@ func (c *Context) noticeIn(db int, of Class, name string, k core.Key) {
 // Shrunk is event for a change that may have taken the last element: then the key is gone, too.
 func (c *Context) Shrunk(of Class, name string, k core.Key) {
 	c.Event(of, name, k)
-	if c.Server.Events.Wants(ClassGeneric) && !c.Tx.Find(c.DB, k).Ok() {
+	if c.Server.Events.Wants(ClassGeneric) && !c.Tx.Peek(c.DB, k).Ok() {
 		c.Notice(ClassGeneric, "del", k)
 	}
 }
@@ -78,7 +78,7 @@ func (c *Context) Shrunk(of Class, name string, k core.Key) {
 // Renewing tells, before a value is put in the place of another one, that this will count as a new key. What really is new, the store tells.
 func (c *Context) Renewing(db int, k core.Key) {
 	c.Overwriting(db, k)
-	if c.Server.Events.Wants(classNew) && c.Tx.Find(db, k).Ok() {
+	if c.Server.Events.Wants(classNew) && c.Tx.Peek(db, k).Ok() {
 		c.noticeIn(db, classNew, "new", k)
 	}
 }

@@ -27,7 +27,7 @@ func (c *Context) Overwriting(db int, k core.Key) {
 
 func (c *Context) noteOldValue(db int, k core.Key) {
 	c.pending = pendingEvent{}
-	if it := c.Tx.Find(db, k); it.Ok() {
+	if it := c.Tx.Peek(db, k); it.Ok() {
 		c.pending = pendingEvent{active: true, existed: true, replaced: k.Name, was: it.Type()}
 	}
 }
@@ -65,7 +65,7 @@ func (c *Context) noticePending(db int, of Class, name string, k core.Key) {
 func (c *Context) noticeOverwritten(db int, of Class, k core.Key, was core.Type) {
 	now := core.String
 	if of != ClassString { // a lookup would delete a string that was set to expire in the past, ahead of its journal record
-		it := c.Tx.Find(db, k)
+		it := c.Tx.Peek(db, k)
 		if !it.Ok() { // an empty result has deleted the key
 			return
 		}

@@ -41,6 +41,8 @@ type Row struct {
 	ID     int    // index into the statistics
 	Single int    // position of the only key, 0 if there is not exactly one
 	ArgDoc []syntax.Argument
+
+	Access func(args [][]byte) core.ValueAccess // set by the engine if the store has a disk tier; see AccessOf
 }
 
 // Change is one entry of a command's history; Deprecation names since when a command should not be used, and what instead.

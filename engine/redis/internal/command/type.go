@@ -41,6 +41,10 @@ type Type struct {
 
 	// The rest is optional.
 
+	// Resident keeps the values in memory under data tiering. A type needs it if reads or snapshots write to the value:
+	// they would write to a temporary copy.
+	Resident bool
+
 	// NameOf overrides Name for a type whose values come from several modules. It returns one of Modules.
 	NameOf func(it core.Item) string
 	// Packed reports whether a value that arrives in packed form, n bytes long, can be stored as it is.
@@ -92,6 +96,7 @@ type Types struct {
 	byID     [core.MaxTypes]*Type
 	byStored [rdb.Module]*Type
 	byFormat map[format]*Type
+	store    *core.Store
 }
 
 // format identifies the serialized values of a type that is not built in.
@@ -137,9 +142,13 @@ func (ts *Types) add(t *Type) {
 
 // Define makes the types known to a store, before it is used. It fails if the store's memory file has other types.
 func (ts *Types) Define(store *core.Store) error {
+	ts.store = store
 	for _, t := range ts.All() {
 		if !t.builtIn() {
 			store.DefineType(t.ID, t.Body)
+		}
+		if t.Resident {
+			store.KeepResident(t.ID)
 		}
 	}
 	return store.CheckTypes()
@@ -157,7 +166,9 @@ func (ts *Types) Of(id core.Type) *Type { return ts.byID[id] }
 func (ts *Types) Name(it core.Item) string {
 	t := ts.byID[it.Type()]
 	if t.NameOf != nil {
-		return t.NameOf(it)
+		if whole, err := ts.store.ReadCold(it); err == nil {
+			return t.NameOf(whole)
+		}
 	}
 	return t.Name
 }

@@ -88,9 +88,9 @@ func (o *LocalKeys) Expire(mgr *Manager) {
 func (*LocalKeys) expiresLater(t *core.Tx, db int, k core.Key) bool {
 	t.Lock1(k)
 	defer t.Unlock()
-	it := t.Find(db, k)
+	it := t.Peek(db, k)
 	if !it.Ok() {
-		t.Delete(db, k) // Find only hides an expired key
+		t.Delete(db, k) // Peek only hides an expired key
 	}
 	return it.Ok() && it.ExpireAt() != 0
 }

@@ -281,6 +281,7 @@ func (l *Loader) store(c *command.Context, d *rdb.Decoder, b *keyBatch, chunk *r
 				return &rdb.Damage{At: rec.At, What: err.Error(), Key: string(rec.Key)}
 			}
 			l.Keys.Add(1)
+			c.Tx.Spill()
 		}
 	}
 }
@@ -297,6 +298,7 @@ func (l *Loader) place(db int) int {
 func (l *Loader) flush(c *command.Context, b *keyBatch) error {
 	n, err := l.storeBatch(c, b)
 	l.Keys.Add(int64(n))
+	c.Tx.Spill()
 	return err
 }
 
@@ -306,7 +308,7 @@ func (l *Loader) put(c *command.Context, d *rdb.Decoder, rec *rdb.Record) error 
 	c.DB, c.Keys, c.Args[1] = rec.DB, append(c.Keys[:0], k), rec.Key
 	c.Tx.Lock1(k)
 	defer c.Tx.Unlock()
-	if !l.Merge && c.Tx.Find(c.DB, k).Ok() {
+	if !l.Merge && c.Tx.Peek(c.DB, k).Ok() {
 		return rdb.ErrTwice
 	}
 	if err := c.StoreValue(d, rec.ExpireAt, 0); err != nil {

@@ -148,7 +148,7 @@ func rename(c *command.Context, nx bool) error {
 	}
 	renamed := c.Server.Types.Of(it.Type()).Renamed
 	same := bytes.Equal(c.Args[1], c.Args[2])
-	if nx && (same || c.Tx.Find(c.DB, c.Keys[1]).Ok()) {
+	if nx && (same || c.Tx.Peek(c.DB, c.Keys[1]).Ok()) {
 		c.Flag(false)
 		return nil
 	}
@@ -184,7 +184,7 @@ func cmdMOVE(c *command.Context) error {
 	if db == c.DB {
 		return errSameObject
 	}
-	if c.Tx.Find(db, c.Keys[0]).Ok() {
+	if c.Tx.Peek(db, c.Keys[0]).Ok() {
 		c.Flag(false)
 		return nil
 	}
@@ -229,7 +229,7 @@ func cmdCOPY(c *command.Context) error {
 		return errSameObject
 	}
 	it := c.Read(0)
-	if !it.Ok() || !replace && c.Tx.Find(db, c.Keys[1]).Ok() {
+	if !it.Ok() || !replace && c.Tx.Peek(db, c.Keys[1]).Ok() {
 		c.Flag(false)
 		return nil
 	}

@@ -79,7 +79,8 @@ func Family() command.Family {
 	}
 	return command.Family{Commands: rows, Category: "tdigest", Module: sketch.Module, Types: []*command.Type{{
 		ID: id, Name: moduleType.Name, Encodings: [4]string{"raw"},
-		Modules: []string{moduleType.Name}, Check: check, Load: load, Save: save, Copied: copied,
+		Resident: true, // see digest.observe
+		Modules:  []string{moduleType.Name}, Check: check, Load: load, Save: save, Copied: copied,
 		Pending: pending, SetPending: setPending,
 	}}}
 }
