@@ -64,12 +64,15 @@ func logGroupNames(s *state.State) (list []string) {
 
 // findLogGroup returns the record of a group, a new one if it exists only because a cache delivers to it, or nil.
 func findLogGroup(s *state.State, name string) *records.LogGroup {
-	if g := s.LogGroups().Rows[records.LogGroupID(name)]; g != nil {
+	id := records.LogGroupID(name)
+	if g := s.LogGroups().Rows[id]; g != nil {
 		return g
 	}
 	for _, c := range s.Caches() {
-		if slices.ContainsFunc(c.Logs, func(d records.LogDelivery) bool { return d.Group == name }) {
-			return &records.LogGroup{Name: name, Created: c.Created}
+		for _, d := range c.Logs {
+			if records.LogGroupID(d.Group) == id {
+				return &records.LogGroup{Name: d.Group, Created: c.Created}
+			}
 		}
 	}
 	return nil

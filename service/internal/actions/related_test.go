@@ -1,6 +1,6 @@
 //go:build linux
 
-// The neighbouring APIs, through their wire formats and the built-in client.
+// The related APIs, through their wire formats and the built-in client.
 
 package actions
 
@@ -48,7 +48,7 @@ func (s served) aws(line string) string {
 // want runs a command line, which must print a text, or fail with the error whose code is given in parentheses.
 func (s served) want(line, want string) {
 	s.t.Helper()
-	if got := s.aws(line); got != want && !(strings.HasPrefix(want, "(") && strings.Contains(got, want)) {
+	if got := s.aws(line); got != want && (!strings.HasPrefix(want, "(") || !strings.Contains(got, want)) {
 		s.t.Errorf("%s:\n got %s\nwant %s", line, got, want)
 	}
 }
@@ -204,6 +204,7 @@ func TestLogGroups(t *testing.T) {
 		{"create-log-group --log-group-name /aws --tags a=1,b=2", ""},
 		{"create-log-group --log-group-name aws", "(ResourceAlreadyExistsException)"}, // it would share the directory
 		{"create-log-group --log-group-name /aws/../x", "(InvalidParameterException)"},
+		{"delete-log-group --log-group-name aws/elasticache/shop", "(ResourceNotFoundException)"},
 		{"put-retention-policy --log-group-name /aws --retention-in-days 2", "(InvalidParameterException)"},
 		{"put-retention-policy --log-group-name /aws/elasticache/shop --retention-in-days 14", ""},
 		{"describe-log-groups --query logGroups[].[logGroupName,retentionInDays]", "/aws None /aws/elasticache/shop 14"},
