@@ -27,6 +27,7 @@ var pages = map[string][]string{
 	"docs/types.md":         {"\n[16,4]\n", `["Kettle"]`, "\nteapot\n3\nmug\n2\n", "\n14\n250\n", "\n12\nann\n4000000000\nbob\n", "\n19.5\n23\n", "\n63.5\n", "\n0\n20.5\n60000\n23\n"},
 	"docs/backup.md":        {"\nhello\n"},
 	"docs/service.md":       {"\nhello\n"},
+	"docs/service-costs.md": {"\na month      ", "\nreserved     "},
 	"docs/coming-from.md":   {"\ntwo kettles\n", "\ntwo kettles and a cup\n", "\nhello\n", "1 items copied", "\na spoon\n", "\na fork\n"},
 }
 

@@ -1,12 +1,15 @@
-// Third-party tools that call the neighbouring APIs. They are not part of this repository: see the task campaign:modules.
+// Third-party tools that call the APIs beside ElastiCache. They are not part of this repository: see the task campaign:modules.
 
 //go:build terraform
 
 package service
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -16,8 +19,27 @@ import (
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"github.com/cachesrv/cachesrv/e2e/harness"
 )
+
+// admitsTLS is admits for a cache that requires TLS, as the module's does by default.
+func (s *service) admitsTLS(at endpoint, source string, want bool) {
+	s.Helper()
+	authority, err := os.ReadFile(filepath.Join(s.dir, "ca.crt"))
+	roots := x509.NewCertPool()
+	if err != nil || !roots.AppendCertsFromPEM(authority) {
+		s.Fatalf("no CA certificate: %v", err)
+	}
+	dialer := &tls.Dialer{NetDialer: &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(source)}}, Config: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}}
+	c := redis.NewClient(&redis.Options{Addr: at.String(), Protocol: 2, ReadTimeout: harness.Patience, MaxRetries: -1, Dialer: dialer.DialContext})
+	defer c.Close()
+	harness.Eventually(s, harness.Patience, fmt.Sprint("admitting ", source, " is ", want), func() (bool, string) {
+		err := c.Ping(s.Context()).Err()
+		return (err == nil) == want, fmt.Sprint(err)
+	})
+}
 
 // TestModule applies terraform-aws-modules/elasticache with its defaults, and then with rules for its security group.
 func TestModule(t *testing.T) {
@@ -33,13 +55,13 @@ func TestModule(t *testing.T) {
 	f := s.terraform(strings.ReplaceAll(string(config), "terraform-aws-modules/elasticache/aws", source))
 	f.apply()
 	primary := s.Available("shop").Shards[0].Primary
-	s.admits(primary, "127.77.1.1", false) // the module's security group has no rules by default
+	s.admitsTLS(primary, "127.77.1.1", false) // the module's security group has no rules by default
 	f.apply(`-var=clients=127.77.1.0/24`)
-	s.admits(primary, "127.77.1.1", true)
-	s.admits(primary, "127.77.2.1", false)
+	s.admitsTLS(primary, "127.77.1.1", true)
+	s.admitsTLS(primary, "127.77.2.1", false)
 	f.apply(`-var=clients=127.77.2.0/24`)
-	s.admits(primary, "127.77.2.1", true)
-	s.admits(primary, "127.77.1.1", false)
+	s.admitsTLS(primary, "127.77.2.1", true)
+	s.admitsTLS(primary, "127.77.1.1", false)
 	f.run("destroy", "-auto-approve", `-var=clients=127.77.2.0/24`)
 	for _, table := range []string{"nodes", "groups", "networks", "loggroups", "subnets"} {
 		if left, err := os.ReadDir(filepath.Join(s.dir, table)); err != nil || len(left) > 0 {
