@@ -67,7 +67,11 @@ func digestPayload(payload []byte, soon int64) (sum [4]uint64, err error) {
 		if kind != rdb.KindModule2 {
 			return sum, fmt.Errorf("cannot compare values of kind %d", kind)
 		}
-		err = d.moduleFields(decoder.Fields())
+		if f := decoder.Fields(); f.Module == vectorSetType {
+			err = d.vectorSet(f)
+		} else {
+			err = d.moduleFields(f)
+		}
 	}
 	return d.sum, err
 }
