@@ -27,11 +27,11 @@ type counters struct {
 	overSince, overFor                 atomic.Int64 // ms, see overLimit
 }
 
-// used is what the limit limits. It costs four loads. What is dying is read first, and counted down only after it was freed, so that memory on
+// used is what the limit limits. It costs five loads. What is dying is read first, and counted down only after it was freed, so that memory on
 // its way back never counts as used.
 func (s *Store) used() int64 {
 	dying := s.sizes.dying.Load()
-	return s.mem.Used() - dying + s.fixed()
+	return s.mem.Used() - dying + s.fixed() + s.derived.Load()
 }
 
 // fixed is the part of used that does not go with the items.
@@ -41,7 +41,7 @@ func (s *Store) fixed() int64 {
 
 // Memory is what the store's memory is used for, in bytes.
 type Memory struct {
-	Used    int64 // what the limit limits: Items, Tracked, Tables, Wheels, Policy, Foreign and the shards themselves
+	Used    int64 // what the limit limits: Items, Tracked, Tables, Wheels, Policy, Foreign, Derived and the shards themselves
 	Peak    int64 // highest Used seen by Memory or the compactor's look once a second
 	Items   int64 // blocks of items, as allocated
 	Tracked int64 // which keys were read by whom, see Tx.Track
@@ -49,6 +49,7 @@ type Memory struct {
 	Wheels  int64
 	Policy  int64
 	Foreign int64 // client buffers and the like, see AddForeign
+	Derived int64 // indexes, see AddDerived
 	Dying   int64 // flushed, being given back in the background; not in Used
 	Mapped  int64 // pages that the arena holds: what the resident size should show of it
 	Startup int64 // Used of the empty store
@@ -57,7 +58,7 @@ type Memory struct {
 // Memory measures it, without locks.
 func (s *Store) Memory() Memory {
 	m := Memory{Dying: s.sizes.dying.Load(), Used: s.used(), Tables: s.sizes.tables.Load(), Policy: int64(s.evictor.current().Bytes()),
-		Foreign: s.foreign.Load(), Mapped: s.mem.Mapped(), Startup: s.sizes.startup}
+		Foreign: s.foreign.Load(), Derived: s.derived.Load(), Mapped: s.mem.Mapped(), Startup: s.sizes.startup}
 	m.Wheels = s.sizes.wheels.Load()
 	m.Tracked = s.tracking.bytes.Load()
 	m.Items = s.mem.Used() - m.Tables - m.Wheels - m.Dying - m.Tracked
@@ -79,6 +80,10 @@ func (s *Store) notePeak(used int64) int64 {
 
 // AddForeign counts memory outside the store, such as client buffers, against the limit; negative to take it back.
 func (s *Store) AddForeign(n int64) { s.foreign.Add(n) }
+
+// AddDerived is AddForeign for memory that an observer frees when keys are removed, such as an index. Unlike foreign
+// memory, it causes eviction even if it exceeds the limit on its own.
+func (s *Store) AddDerived(n int64) { s.derived.Add(n) }
 
 // Foreign is what AddForeign has counted.
 func (s *Store) Foreign() int64 { return s.foreign.Load() }

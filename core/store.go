@@ -58,6 +58,7 @@ type Store struct {
 	came    atomic.Int64 // Unix ms of the last Tx.Arrive
 	version atomic.Uint64
 	foreign atomic.Int64
+	derived atomic.Int64
 	sizes   usage
 	counts  counters
 	freer   freer
