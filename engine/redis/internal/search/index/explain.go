@@ -1,0 +1,126 @@
+// Describing a plan, for FT.EXPLAIN and FT.PROFILE.
+
+package index
+
+import (
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	"github.com/cachesrv/cachesrv/engine/redis/internal/search/query"
+)
+
+// Step describes one clause, and after a run what it has cost.
+type Step struct {
+	Type       string
+	Detail     string
+	Candidates uint64
+	Took       time.Duration
+	Children   []Step
+	Terms      []string // that a pattern stood for
+	Pattern    bool
+}
+
+// Steps returns the tree of clauses.
+func (p *Plan) Steps() Step {
+	root := p.describe(p.root)
+	n := p.nearest
+	if n == nil {
+		return root
+	}
+	s := Step{Type: "VECTOR", Candidates: n.count, Took: n.took,
+		Detail: fmt.Sprintf("K=%d nearest vectors in @%s, yields distance as `%s`", n.Vector.K, n.Field, n.Vector.As)}
+	if p.root.Kind != query.All {
+		s.Children = []Step{root}
+	}
+	return s
+}
+
+func (p *Plan) describe(n *node) Step {
+	s := Step{Candidates: n.count, Took: n.took}
+	for _, child := range n.children {
+		s.Children = append(s.Children, p.describe(child))
+	}
+	switch n.Kind {
+	case query.All:
+		s.Type = "WILDCARD"
+	case query.And:
+		if s.Type = "INTERSECT"; n.phrase {
+			s.Type = "EXACT"
+		}
+	case query.Or:
+		if s.Type = "UNION"; len(n.children) == 0 {
+			s.Type = "EMPTY"
+		}
+	case query.Not:
+		s.Type = "NOT"
+	case query.Optional:
+		s.Type = "OPTIONAL"
+	case query.Tags:
+		s.Type = "TAG:@" + n.Field
+	case query.Missing:
+		s.Type, s.Detail = "ISMISSING", n.Field
+	case query.Range:
+		s.Type, s.Detail = "NUMERIC", fmt.Sprintf("%s <= @%s <= %s", formatBound(n.Min), n.Field, formatBound(n.Max))
+	case query.Radius:
+		s.Type, s.Detail = "GEO", fmt.Sprintf("@%s: %f,%f --> %f m", n.Field, n.Circle.Lon, n.Circle.Lat, n.Circle.Meters)
+	case query.VectorRange:
+		s.Type, s.Detail = "VECTOR", fmt.Sprintf("vectors in @%s within %g", n.Field, n.Max)
+	case query.Word:
+		s.Type, s.Detail = "TEXT", n.text
+		if n.stem != "" {
+			s.Type, s.Detail, s.Children = "UNION", "", []Step{{Type: "TEXT", Detail: n.text}, {Type: "TEXT", Detail: "+" + n.stem + "(expanded)"}}
+		}
+		if n.stem != "" && n.stem != n.text {
+			s.Children = append(s.Children, Step{Type: "TEXT", Detail: n.stem + "(expanded)"})
+		}
+	default:
+		s.Type = map[query.Kind]string{query.Prefix: "PREFIX", query.Suffix: "SUFFIX", query.Infix: "INFIX",
+			query.Wildcard: "WILDCARD", query.Fuzzy: "FUZZY"}[n.Kind]
+		s.Detail, s.Pattern = n.text, true
+		for _, t := range n.terms {
+			s.Terms = append(s.Terms, t.text)
+		}
+	}
+	return s
+}
+
+// formatBound prints a bound of a range. An exclusive bound has been moved inside by the smallest step, which the usual
+// six decimals would hide.
+func formatBound(f float64) string {
+	if math.IsInf(f, 0) {
+		return strings.ToLower(strings.TrimPrefix(fmt.Sprint(f), "+"))
+	}
+	if f != math.Round(f*1e6)/1e6 {
+		return fmt.Sprint(f)
+	}
+	return fmt.Sprintf("%f", f)
+}
+
+// Explain prints the plan, one clause per line.
+func (p *Plan) Explain() string {
+	var out strings.Builder
+	p.Steps().print(&out, "")
+	return out.String()
+}
+
+func (s Step) print(out *strings.Builder, indent string) {
+	switch {
+	case len(s.Children) > 0:
+		fmt.Fprintf(out, "%s%s {\n", indent, s.Type)
+		for _, child := range s.Children {
+			child.print(out, indent+"  ")
+		}
+		if out.WriteString(indent + "}"); s.Detail != "" {
+			out.WriteString(" => {" + s.Detail + "}")
+		}
+		out.WriteString("\n")
+	case s.Type == "TEXT":
+		fmt.Fprintf(out, "%s%s\n", indent, s.Detail)
+	case s.Detail == "":
+		fmt.Fprintf(out, "%s<%s>\n", indent, s.Type)
+	default:
+		fmt.Fprintf(out, "%s%s {%s}\n", indent, s.Type, s.Detail)
+	}
+}

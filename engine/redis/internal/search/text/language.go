@@ -1,0 +1,86 @@
+// Languages and their stemmers.
+
+package text
+
+import (
+	"strings"
+	"unicode/utf8"
+
+	"github.com/blevesearch/snowballstem"
+	"github.com/blevesearch/snowballstem/arabic"
+	"github.com/blevesearch/snowballstem/danish"
+	"github.com/blevesearch/snowballstem/dutch"
+	"github.com/blevesearch/snowballstem/english"
+	"github.com/blevesearch/snowballstem/finnish"
+	"github.com/blevesearch/snowballstem/french"
+	"github.com/blevesearch/snowballstem/german"
+	"github.com/blevesearch/snowballstem/hungarian"
+	"github.com/blevesearch/snowballstem/irish"
+	"github.com/blevesearch/snowballstem/italian"
+	"github.com/blevesearch/snowballstem/norwegian"
+	"github.com/blevesearch/snowballstem/portuguese"
+	"github.com/blevesearch/snowballstem/romanian"
+	"github.com/blevesearch/snowballstem/russian"
+	"github.com/blevesearch/snowballstem/spanish"
+	"github.com/blevesearch/snowballstem/swedish"
+	"github.com/blevesearch/snowballstem/tamil"
+	"github.com/blevesearch/snowballstem/turkish"
+)
+
+// Language selects how text is split and stemmed.
+type Language struct {
+	Name        string
+	stem        func(*snowballstem.Env) bool
+	ideographic bool // each Han character is a word, and a run of them in a query is a phrase
+}
+
+// English is the default language.
+var English = &Language{Name: "english", stem: english.Stem}
+
+var languages = []*Language{
+	English,
+	{Name: "chinese", stem: english.Stem, ideographic: true},
+	{Name: "arabic", stem: arabic.Stem},
+	{Name: "danish", stem: danish.Stem},
+	{Name: "dutch", stem: dutch.Stem},
+	{Name: "finnish", stem: finnish.Stem},
+	{Name: "french", stem: french.Stem},
+	{Name: "german", stem: german.Stem},
+	{Name: "hungarian", stem: hungarian.Stem},
+	{Name: "irish", stem: irish.Stem},
+	{Name: "italian", stem: italian.Stem},
+	{Name: "norwegian", stem: norwegian.Stem},
+	{Name: "portuguese", stem: portuguese.Stem},
+	{Name: "romanian", stem: romanian.Stem},
+	{Name: "russian", stem: russian.Stem},
+	{Name: "spanish", stem: spanish.Stem},
+	{Name: "swedish", stem: swedish.Stem},
+	{Name: "tamil", stem: tamil.Stem},
+	{Name: "turkish", stem: turkish.Stem},
+}
+
+// FindLanguage returns the language of a name in any case, or nil.
+func FindLanguage(name string) *Language {
+	for _, l := range languages {
+		if strings.EqualFold(l.Name, name) {
+			return l
+		}
+	}
+	return nil
+}
+
+// Ideographic reports whether the language is written without spaces between words.
+func (l *Language) Ideographic() bool { return l.ideographic }
+
+// maxStemmed bounds the words that are stemmed, because each of a stemmer's edits copies the word.
+const maxStemmed = 128
+
+// Stem returns the stem of a folded word.
+func (l *Language) Stem(word string) string {
+	if len(word) > maxStemmed || !utf8.ValidString(word) {
+		return word
+	}
+	env := snowballstem.NewEnv(word)
+	l.stem(env)
+	return env.Current()
+}
