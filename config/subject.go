@@ -21,7 +21,7 @@ var Subjects = []Subject{
 	{"tls", "TLS", "certificates and ciphers"},
 	{"encryption", "Encryption", "encryption at rest"},
 	{"monitoring", "Monitoring", "metrics, health checks, console, log delivery"},
-	{"data", "Data", "size limits of compact encodings, defaults of filters"},
+	{"data", "Data", "size limits of compact encodings, defaults of filters and of search"},
 	{"others", "Others", "signals, lazy freeing, syslog"},
 }
 

@@ -75,6 +75,12 @@ var redisLayers = map[string][]string{
 	"snapshot":    {"command", "scriptstore"},
 	"replication": {"command", "scriptstore", "snapshot"},
 	"clusternode": {"command", "snapshot", "replication", "types/generic"},
+
+	"search/text":      {},
+	"search/query":     {"search/text"},
+	"search/expr":      {"search/text"},
+	"search/aggregate": {"search/expr"},
+	"search/index":     {"search/text", "search/query", "search/expr", "vector"},
 }
 
 func TestRedisLayers(t *testing.T) {

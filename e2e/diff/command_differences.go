@@ -21,7 +21,7 @@ var commandDifferences = []commandDifference{
 	{`^hotkeys($|\|)`, "came with 8.6"},
 	{`^ar(count|del|delrange|get|getrange|grep|info|insert|lastitems|len|mget|mset|next|op|ring|scan|seek|set)$`, "came with 8.8"},
 	{`^(delex|digest|increx|xdelex|xackdel|xcfgset|xidmprecord|xnack)$`, "came with 8.2 to 8.8"},
-	{`^(json|bf|cf|cms|topk|tdigest|ts)\.[a-z_|]+$`, "modules of Redis 8"},
+	{`^(json|ft|bf|cf|cms|topk|tdigest|ts)\.[a-z_|]+$`, "modules of Redis 8"},
 	{`^v(add|card|dim|emb|getattr|info|ismember|links|randmember|range|rem|setattr|sim)$`, "vector sets of Redis 8"},
 	{`^(b[lr]pop|blmove|brpoplpush|bzpopmin|bzpopmax|wait)\.flags`, "7.2 lets scripts call them"},
 	{`^cluster\|(migrateslots|getslotmigrations|cancelslotmigrations|syncslots)`, "moves of slots are those of valkey 9"},
@@ -35,7 +35,7 @@ var commandDifferences = []commandDifference{
 }
 
 // moduleCategories are the ACL categories that follow those of Redis 7.0.
-var moduleCategories = []string{"json", "bloom", "cuckoo", "cms", "topk", "tdigest", "array", "vectorset", "timeseries"}
+var moduleCategories = []string{"json", "bloom", "cuckoo", "cms", "topk", "tdigest", "array", "vectorset", "timeseries", "search"}
 
 // requiredCommands is what the first part promises; COMMAND must list every one.
 var requiredCommands = []string{

@@ -21,8 +21,8 @@ type exception struct {
 // exceptions are the reviewed differences. The peer is redis-server 7.0.15 while we answer as 7.2 does, and one part of
 // the command set is not there yet.
 var exceptions = compile([]*exception{
-	{command: `^module list$`, ours: `(?s)^\*4\r\n.*\nReJSON\r\n.*\nbf\r\n.*\nvectorset\r\n.*\ntimeseries\r\n`, theirs: `^\*0\r\n$`, reason: "the built-in types are listed as the modules of Redis 8"},
-	{command: `^info modules$`, ours: `# Modules\r\nmodule:name=ReJSON,.*\r\nmodule:name=bf,.*\r\nmodule:name=vectorset,.*\r\nmodule:name=timeseries,.*\r\n\r\n$`, theirs: `# Modules\r\n\r\n$`, reason: "the same"},
+	{command: `^module list$`, ours: `(?s)^\*5\r\n.*\nReJSON\r\n.*\nbf\r\n.*\nvectorset\r\n.*\ntimeseries\r\n.*\nsearch\r\n`, theirs: `^\*0\r\n$`, reason: "the built-in types are listed as the modules of Redis 8"},
+	{command: `^info modules$`, ours: `# Modules\r\nmodule:name=ReJSON,.*\r\nmodule:name=bf,.*\r\nmodule:name=vectorset,.*\r\nmodule:name=timeseries,.*\r\nmodule:name=search,.*\r\n\r\n$`, theirs: `# Modules\r\n\r\n$`, reason: "the same"},
 	{command: `^restore`, ours: `^-ERR Bad data format: key .* module type`, theirs: `^-ERR Bad data format\r\n`, reason: "an unknown module is named"},
 	{command: `^client setinfo`, theirs: `^-ERR (unknown subcommand|Unknown)`, reason: "CLIENT SETINFO came with 7.2"},
 	{command: `client (setinfo|no-touch)`, theirs: `^-ERR Invalid command specified`, reason: "came with 7.2"},

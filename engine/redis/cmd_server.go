@@ -58,6 +58,11 @@ func flush(c *client, db int) error {
 	}
 	err = c.alone(func() {
 		n := c.Tx.Flush(db, sync)
+		for _, f := range c.e.table.Families {
+			if f.Flushed != nil {
+				f.Flushed(c.Server, c.Tx, db)
+			}
+		}
 		c.whole(max(n, 1))
 		if db < 0 {
 			c.flushedAll()

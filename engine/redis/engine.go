@@ -130,6 +130,7 @@ func newEngine(store *core.Store, settings *config.Settings, log hclog.Logger, f
 	}
 	e.shared.Init(store, settings, log, e.table)
 	e.scripts = newScripting(e)
+	e.shared.Engine = host{e}
 	e.snapshots.Init(host{e}, &e.shared, &e.data, &e.scripts.functions)
 	e.repl.Init(host{e}, &e.shared, &e.data, &e.snapshots, &e.alert, e.started)
 	e.data.Init(persistenceHost{e}, store, settings, log, e.repl.Changes.Log)

@@ -16,6 +16,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/bloom"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/cms"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/cuckoo"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/ft"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/generic"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/geos"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/hashes"
@@ -55,6 +56,7 @@ func families() []command.Family {
 		arrays.Family(),
 		vsets.Family(),
 		timeseries.Family(),
+		ft.Family(),
 	}
 }
 

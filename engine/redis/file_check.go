@@ -28,7 +28,7 @@ func (c *FileCheck) Command(words [][]byte) error { return c.e.table.Known(words
 // Snapshots returns a checker for snapshots.
 func (c *FileCheck) Snapshots() rdb.Checker {
 	records := snapshot.NewAuxChecker(c.e.table)
-	return rdb.Checker{Twice: true, Library: c.library, Extensions: c.e.table.Types.Check, ModuleAux: records.Read}
+	return rdb.Checker{Twice: true, Library: c.library, Extensions: c.e.table.Types.Check, ModuleAux: records.Read, FamilyAux: records.ReadField}
 }
 
 func (c *FileCheck) library(source string) error {

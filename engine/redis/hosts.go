@@ -15,6 +15,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/scriptstore"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/snapshot"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/ft"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/generic"
 	"github.com/cachesrv/cachesrv/engine/redis/replay"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
@@ -29,6 +30,7 @@ var (
 	_ replication.Client = (*client)(nil)
 	_ clusternode.Client = (*client)(nil)
 	_ migrate.Client     = (*client)(nil)
+	_ ft.Client          = (*client)(nil)
 )
 
 func (e host) NewContext() *command.Context { return &e.internalClient().Context }

@@ -85,7 +85,7 @@ func (r *reading) goHeld() int64 { return int64(r.heap().Sys - r.heap().HeapRele
 func peak(m core.Memory) int64 { return max(m.Peak, m.Used) }
 
 // allocated is the part of the arena's pages that is in use: items, and what the store needs to find, expire and evict them.
-func allocated(m core.Memory) int64 { return max(min(m.Used-m.Foreign, m.Mapped), 0) }
+func allocated(m core.Memory) int64 { return max(min(m.Used-m.Foreign-m.Derived, m.Mapped), 0) }
 
 // spread returns the fragmentation ratio: resident memory per byte in use. Process memory outside the store counts as
 // used, so an empty server is not fragmented.
@@ -94,7 +94,7 @@ func spread(used, mapped, resident int64) float64 {
 }
 
 func overhead(m core.Memory) int64 {
-	return m.Startup + m.Tables + m.Wheels + m.Policy + m.Foreign + m.Tracked
+	return m.Startup + m.Tables + m.Wheels + m.Policy + m.Foreign + m.Derived + m.Tracked
 }
 
 func dataset(m core.Memory) int64 { return max(m.Used-overhead(m), 0) }

@@ -42,6 +42,7 @@ var typical = map[string]string{
 	"vadd": "key values 1 1 abc", "vrange": "key - +",
 	"ts.add": "key 1 1", "ts.madd": "key 1 1", "ts.incrby": "key 1", "ts.decrby": "key 1", "ts.del": "key 0 1", "ts.createrule": "key key aggregation sum 10",
 	"hsetex": "key fields 1 abc 1",
+	"ft.get": "abc key", "ft.mget": "abc key", "ft.del": "abc key",
 	"argrep": "key - + match abc", "arop": "key 0 9 sum", "arlastitems": "key 1",
 	"xread": "streams key 0", "xreadgroup": "group abc abc streams key >", "xtrim": "key maxlen 0", "xdelex": "key ids 1 1-1", "xackdel": "key abc ids 1 1-1",
 	"bzmpop": "0 1 key min", "blmpop": "0 1 key left", "blmove": "key key left right 0",
@@ -106,6 +107,9 @@ func TestKeysDeclaredAreKeysTouched(t *testing.T) {
 		}
 		rnd := rand.New(rand.NewPCG(1, uint64(command.NameHash([]byte(row.Full))))) // its own: a new row changes no other's lines
 		c.do("flushall")
+		if row.Group == "search" {
+			c.do("ft.create", "abc", "schema", "abc", "tag")
+		}
 		seen := map[int]bool{}
 		touchedBy[row.Full] = seen
 		c.DenyBlocking = row.Flags&command.Blocking != 0 // nobody would come to wake it up

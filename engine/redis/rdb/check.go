@@ -48,6 +48,8 @@ type Checker struct {
 
 	Extensions Extensions            // see Decoder
 	ModuleAux  func(f *Reader) error // see FileReader; the records that it takes are not counted
+
+	FamilyAux func(name, value string) error // gets the fields of IsFamilyAux, which the summary leaves out; may be nil
 }
 
 // ErrTwice is what a start says of a key that the file has had before.
@@ -62,6 +64,12 @@ func (k Checker) Check(r io.Reader) (s Summary, err error) {
 		}
 	}
 	f.Aux = func(name, value string) error {
+		if IsFamilyAux(name) {
+			if k.FamilyAux == nil {
+				return nil
+			}
+			return k.FamilyAux(name, value)
+		}
 		if len(s.Aux) < mostAux {
 			s.Aux = append(s.Aux, [2]string{name, value})
 		}

@@ -6,16 +6,17 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 )
 
 // Dealer writes files of which each has some keys of the files that it is given, as when data moves to another number of shards. Values are read in full and copied as they are;
-// functions go to every file, and so does the first auxiliary record of each module that stands before the keys.
+// functions go to every file, and so does the first auxiliary record of each module that stands before the keys, and the first StateAux field of each name.
 type Dealer struct {
 	place     func(*Record) (int, error)
 	to        []*dealt
 	version   int
 	libraries map[string]bool
-	modules   map[string]bool // whose auxiliary record has been written
+	modules   map[string]bool // whose auxiliary record has been written, and the names of such fields
 }
 
 // dealt is one of the files.
@@ -67,6 +68,19 @@ func (d *Dealer) Deal(from io.Reader) error {
 			for _, w := range d.to {
 				w.Out = append(w.Out, opModule)
 				w.Raw(aux.r.b)
+			}
+		}
+		return err
+	}
+	f.Aux = func(name, value string) error {
+		if !strings.HasPrefix(name, StateAux) || d.modules[name] {
+			return nil
+		}
+		err := d.begin(f.Version)
+		if err == nil {
+			d.modules[name] = true
+			for _, w := range d.to {
+				w.Aux(name, value)
 			}
 		}
 		return err

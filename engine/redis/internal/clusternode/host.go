@@ -95,6 +95,7 @@ func (n *Node) Init(host Host, s *command.Server, data *persistence.Engine, snap
 	n.shared, n.store, n.settings, n.log, n.table = s, s.Store, s.Settings, s.Log, s.Table
 	if s.Cluster {
 		n.Enable()
+		s.Shards = shard{n}
 	}
 	n.followSettings()
 	n.Migrations.init(n)
@@ -103,7 +104,7 @@ func (n *Node) Init(host Host, s *command.Server, data *persistence.Engine, snap
 // Enable turns cluster mode on, before any client is served.
 func (n *Node) Enable() { n.On, n.repl.Cluster = true, shard{n} }
 
-// shard implements replication.Cluster.
+// shard implements replication.Cluster and command.Shards.
 type shard struct{ *Node }
 
 func (n shard) Join() (*member.Options, error) {

@@ -29,6 +29,8 @@ type nodeRequest struct {
 	Marked *cluster.Opening `json:",omitempty"` // do you have this mark?
 
 	Holds *int `json:",omitempty"` // how many keys do you have in this slot?
+
+	Call *callRequest `json:",omitempty"` // run this command: see Scatter
 }
 
 type nodeResponse struct {
@@ -86,6 +88,9 @@ func (n *Node) handleRequest(question []byte) (any, error) {
 	var q nodeRequest
 	if err := json.Unmarshal(question, &q); err != nil {
 		return nil, err
+	}
+	if q.Call != nil {
+		return n.serveCall(q.Call)
 	}
 	if q.GiveWay != "" {
 		return n.describeSelf(), n.handOverTo(q.GiveWay)

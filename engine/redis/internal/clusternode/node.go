@@ -41,6 +41,7 @@ type Node struct {
 
 	Migrations Migrations
 	Stats      SlotStats
+	jobs       jobs
 
 	On         bool
 	dir        string                 // directory of the committed cluster state

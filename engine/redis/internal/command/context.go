@@ -20,6 +20,7 @@ type Context struct {
 	Unheard      bool // changes cause no keyspace events: the client migrates slots
 	DenyBlocking bool // a blocking command replies at once, as if it had timed out
 	FromValkey   bool // the commands are the replication stream of a Valkey primary
+	Internal     bool // the command comes from Engine.Call
 
 	// These are valid only while a request runs.
 	W        *engine.Worker

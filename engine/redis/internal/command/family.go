@@ -22,6 +22,8 @@ type Family struct {
 	// Start creates the family's state for one engine, before data is loaded and clients are served. After a warm
 	// restart the store already holds keys. Handlers get the state with StateOf.
 	Start func(s *Server) (State, error)
+	// Flushed is called after FLUSHDB, or with a negative db after FLUSHALL. tx holds the store exclusively.
+	Flushed func(s *Server, tx *core.Tx, db int)
 	// Aux persists and replicates that state.
 	Aux *Aux
 }
@@ -46,6 +48,13 @@ type Aux struct {
 	// rdb.ErrUnsupported to skip the record with a warning. install is called once all keys of the snapshot are in
 	// place, with the store held exclusively by tx.
 	Load func(s *Server, f *rdb.Reader) (install func(tx *core.Tx), err error)
+	// SaveFields is an alternative to Save that uses plain auxiliary fields, which every server can skip. Their names
+	// start with rdb.StateAux or rdb.DerivedAux. write is called before the keys and after them, under the conditions of
+	// the two kinds of records.
+	SaveFields func(s *Server) (write func(afterKeys bool, put func(name, value string)))
+	// LoadFields begins a file that has such fields. read gets each of them, also those of other families; s and install
+	// are as for Load.
+	LoadFields func(s *Server) (read func(name, value string) error, install func(tx *core.Tx))
 	// Clear drops the state before a full sync or a reload replaces the dataset. tx holds the store exclusively.
 	Clear func(s *Server, tx *core.Tx)
 	// Commands recreate the state in an AOF that has no RDB preamble. The store is held exclusively.

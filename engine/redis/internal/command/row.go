@@ -88,6 +88,7 @@ const (
 	MustApply    // replaying stops if it fails, because later records depend on its result
 	DenyUnsaved  // refused like a write while data cannot be saved (MISCONF)
 	Linked       // calls LockLinked
+	Callable     // may be run by Engine.Call, for a family or another shard
 )
 
 var FlagNames = []struct {

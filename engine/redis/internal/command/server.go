@@ -22,6 +22,8 @@ type Server struct {
 	Table    *Table
 	Types    *Types
 	Cluster  bool // cluster-enabled
+	Engine   Engine
+	Shards   Shards // nil unless Cluster
 
 	Limits   *value.Limits
 	MaxBulk  *config.Value // proto-max-bulk-len
@@ -34,6 +36,7 @@ type Server struct {
 
 	Events        Events
 	ExpiredFields atomic.Int64
+	indexHeap     atomic.Int64 // see CountIndexMemory
 
 	// ValkeyReplicas is set once a Valkey replica has connected, before its sync. From then on, families replicate
 	// commands that Valkey runs differently by their result.

@@ -55,7 +55,7 @@ func (t *Table) addFamily(f Family) {
 	if f.Module.Name != "" && !slices.ContainsFunc(t.Modules, func(m Module) bool { return m.Name == f.Module.Name }) {
 		t.Modules = append(t.Modules, f.Module)
 	}
-	if a := f.Aux; a != nil && (!rdb.ModuleType{Name: a.Module}.Valid() || a.Save == nil || a.Load == nil || a.Clear == nil || a.Commands == nil) {
+	if a := f.Aux; a != nil && (!rdb.ModuleType{Name: a.Module}.Valid() || (a.Save == nil) == (a.SaveFields == nil || a.LoadFields == nil) || a.Load == nil || a.Clear == nil || a.Commands == nil) {
 		panic("redis: incomplete auxiliary record: " + a.Module)
 	}
 	cat := t.category(f.Category)

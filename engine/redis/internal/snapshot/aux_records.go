@@ -18,13 +18,19 @@ type auxRecord struct {
 	module    rdb.ModuleType
 	afterKeys bool
 	write     func(*rdb.Writer)
+
+	fields func(afterKeys bool, put func(name, value string)) // replaces all of the above
 }
 
 // captureAux returns the records of the families that have something to save.
 func (mgr *Manager) captureAux() (records []auxRecord) {
 	for aux := range mgr.table.EachAux {
-		if write, version := aux.Save(mgr.shared); write != nil {
-			records = append(records, auxRecord{rdb.ModuleType{Name: aux.Module, Version: version}, aux.AfterKeys, write})
+		if aux.SaveFields != nil {
+			if fields := aux.SaveFields(mgr.shared); fields != nil {
+				records = append(records, auxRecord{fields: fields})
+			}
+		} else if write, version := aux.Save(mgr.shared); write != nil {
+			records = append(records, auxRecord{module: rdb.ModuleType{Name: aux.Module, Version: version}, afterKeys: aux.AfterKeys, write: write})
 		}
 	}
 	return records
@@ -33,7 +39,9 @@ func (mgr *Manager) captureAux() (records []auxRecord) {
 // writeAux writes the records that precede the keys, or those that follow them.
 func writeAux(w *rdb.FileWriter, records []auxRecord, afterKeys bool) {
 	for _, r := range records {
-		if r.afterKeys == afterKeys {
+		if r.fields != nil {
+			r.fields(afterKeys, w.Aux)
+		} else if r.afterKeys == afterKeys {
 			w.BeginModuleAux(r.module, afterKeys)
 			r.write(&w.Writer)
 			w.EndModule()
@@ -46,6 +54,7 @@ type AuxLoader struct {
 	table    *command.Table
 	server   *command.Server // nil if the file is only checked
 	installs []func(*core.Tx)
+	readers  []func(name, value string) error // of plain fields; nil until the file has had one
 }
 
 func (mgr *Manager) AuxLoader() *AuxLoader { return &AuxLoader{table: mgr.table, server: mgr.shared} }
@@ -66,6 +75,27 @@ func (l *AuxLoader) Read(f *rdb.Reader) error {
 		return err
 	}
 	return rdb.ErrUnsupported
+}
+
+// ReadField is the Aux of an rdb.FileReader.
+func (l *AuxLoader) ReadField(name, value string) error {
+	if !rdb.IsFamilyAux(name) {
+		return nil
+	}
+	if l.readers == nil {
+		for aux := range l.table.EachAux {
+			if aux.LoadFields != nil {
+				read, install := aux.LoadFields(l.server)
+				l.readers, l.installs = append(l.readers, read), append(l.installs, install)
+			}
+		}
+	}
+	for _, read := range l.readers {
+		if err := read(name, value); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Install applies the records. tx holds the store exclusively.
@@ -119,7 +149,7 @@ func (l *AuxLoader) CutMemo(memo []byte) (rest []byte, err error) {
 	}
 	file, invalid := base64.StdEncoding.AppendDecode(nil, memo[at+len(auxMark):])
 	if invalid == nil { // otherwise the mark is in the source of a function, and the binary footer of the libraries follows
-		_, err = rdb.Checker{ModuleAux: l.Read}.Check(bytes.NewReader(file))
+		_, err = rdb.Checker{ModuleAux: l.Read, FamilyAux: l.ReadField}.Check(bytes.NewReader(file))
 		memo = memo[:at]
 	}
 	return memo, err

@@ -134,7 +134,7 @@ func (l *Loader) aux(name, value string) error {
 	case "redis-ver":
 		l.mgr.log.Info("Loading RDB produced by version " + command.CString([]byte(value), 64))
 	}
-	return nil
+	return l.Records.ReadField(name, value)
 }
 
 // recordBytes is what a key takes in a file at least, as far as tables are prepared: no file has more of them made than are 3/4 of its length.

@@ -1,0 +1,56 @@
+// What a family needs to run commands on its own behalf, here and on the other shards of a cluster.
+
+package command
+
+import (
+	"time"
+
+	"github.com/cachesrv/cachesrv/core"
+)
+
+// Engine is the engine as a family's background work sees it.
+type Engine interface {
+	// Call runs a keyless command with Context.Internal set, with the rights of a user; "" has all rights. It returns the
+	// bytes of the reply. The caller is outside of the store.
+	Call(user string, words [][]byte) (reply []byte, err error)
+	// RetainHeap declares n more bytes of the Go heap as long-lived.
+	RetainHeap(n int64)
+}
+
+// Shards is the cluster as a command that concerns all shards sees it.
+type Shards interface {
+	// Others reports whether there is any shard but this node's.
+	Others() bool
+	// Served returns the slots whose keys this node answers for, including those that it imports key by key.
+	Served() *core.Slots
+	// Migrating reports whether slots of this shard are being migrated as a whole.
+	Migrating() bool
+	// Scatter starts an Engine.Call on the primaries of the other shards. gather, which must be called outside of the
+	// store, waits for their replies, and fails unless all have succeeded.
+	Scatter(call ShardCall) (gather func() (replies [][]byte, err error))
+}
+
+// ShardCall is a command for Scatter.
+type ShardCall struct {
+	User     string
+	Words    [][]byte
+	Deadline time.Time
+	Self     bool // the primary of this node's shard runs it too
+
+	// BySlots is for a query: only shards that have slots run it, and it fails with ErrSlotsMoved unless they and this
+	// node have served each slot exactly once throughout.
+	BySlots bool
+}
+
+// ErrSlotsMoved reports that slots have changed their owner during a command, or are about to.
+var ErrSlotsMoved error = ReplyError("TRYAGAIN slots are moving between shards")
+
+// CountIndexMemory counts n more bytes of indexes, which are outside of the store, against maxmemory. heap is the
+// part of them that is on the Go heap.
+func (s *Server) CountIndexMemory(n, heap int64) {
+	const step = 4 << 20 // the garbage collector's pace need not follow every change
+	if now := s.indexHeap.Add(heap); now/step != (now-heap)/step {
+		s.Engine.RetainHeap((now/step - (now-heap)/step) * step)
+	}
+	s.Store.AddDerived(n)
+}

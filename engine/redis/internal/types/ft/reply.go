@@ -1,0 +1,150 @@
+// The replies of FT.SEARCH and FT.AGGREGATE.
+
+package ft
+
+import (
+	"slices"
+
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/search/aggregate"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/search/expr"
+)
+
+// replyResults writes the frame of a query's reply around n results. In RESP2 each takes width elements. In RESP3, the
+// caller appends extra entries to the map.
+func (r *request) replyResults(o outcome, n, width, extra int, result func(i int)) {
+	if !r.V3 {
+		r.Array(1 + n*width)
+		r.Integer(int64(o.Total))
+		for i := range n {
+			result(i)
+		}
+		return
+	}
+	r.Mapping(5 + extra)
+	r.Status("attributes")
+	r.Array(0)
+	r.Status("format")
+	r.Status("STRING")
+	r.Status("results")
+	r.Array(n)
+	for i := range n {
+		result(i)
+	}
+	r.Status("total_results")
+	r.Integer(int64(o.Total))
+	r.Status("warning")
+	r.Statuses(o.warnings())
+}
+
+// label names the next part of a result, in RESP3 only.
+func (r *request) label(name string) {
+	if r.V3 {
+		r.Status(name)
+	}
+}
+
+// endResult writes the last entry of a result's map.
+func (r *request) endResult() {
+	if r.V3 {
+		r.Status("values")
+		r.Array(0)
+	}
+}
+
+func (r *request) replyValue(v expr.Value) {
+	switch v.Kind {
+	case expr.Absent, expr.Null:
+		r.Null()
+	case expr.List:
+		r.Array(len(v.List))
+		for _, element := range v.List {
+			r.replyValue(element)
+		}
+	default:
+		r.BulkString(v.Text())
+	}
+}
+
+func (r *request) replyMatches(s *search, found matches, extra int) {
+	width := 1 + command.FlagOf(s.scored) + command.FlagOf(s.payloads) + command.FlagOf(s.sortKeys) + command.FlagOf(!s.noContent)
+	r.replyResults(found.Outcome, len(found.List), width, extra, func(i int) {
+		m := &found.List[i]
+		if r.V3 {
+			r.Mapping(width + 1)
+		}
+		r.label("id")
+		r.BulkString(m.Key)
+		if s.scored {
+			r.label("score")
+			r.Double(m.Score)
+		}
+		if s.payloads {
+			if r.label("payload"); m.Payload != nil {
+				r.BulkString(*m.Payload)
+			} else {
+				r.Null()
+			}
+		}
+		if s.sortKeys {
+			r.label("sortkey")
+			r.replySortKey(m.SortKey)
+		}
+		if !s.noContent {
+			r.label("extra_attributes")
+			r.Mapping(len(m.Names))
+			for j, name := range m.Names {
+				r.BulkString(name)
+				r.replyValue(m.Values[j])
+			}
+		}
+		r.endResult()
+	})
+}
+
+func (r *request) replySortKey(v expr.Value) {
+	switch v.Kind {
+	case expr.Number:
+		r.BulkString("#" + formatFloat(v.Num))
+	case expr.String:
+		r.BulkString("$" + v.Str)
+	default:
+		r.Null()
+	}
+}
+
+// table is the output of an aggregation.
+type table struct {
+	outcome outcome
+	columns []string
+	rows    []aggregate.Row
+}
+
+func (r *request) replyTable(t table, extra int) {
+	r.replyResults(t.outcome, len(t.rows), 1, extra, func(i int) {
+		row := t.rows[i]
+		if r.V3 {
+			r.Mapping(2)
+		}
+		r.label("extra_attributes")
+		var names []string
+		var values []expr.Value
+		for column, name := range t.columns {
+			if v := row.At(column); v.Kind != expr.Absent {
+				names, values = append(names, name), append(values, v)
+			}
+		}
+		computed := names
+		for pair := range slices.Chunk(row.Extra, 2) {
+			if !slices.Contains(computed, pair[0]) {
+				names, values = append(names, pair[0]), append(values, expr.Str(pair[1]))
+			}
+		}
+		r.Mapping(len(names))
+		for j, name := range names {
+			r.BulkString(name)
+			r.replyValue(values[j])
+		}
+		r.endResult()
+	})
+}
