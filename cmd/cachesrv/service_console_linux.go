@@ -14,6 +14,6 @@ import (
 
 func consoleNodes(s *service.Service) console.Nodes {
 	return console.Nodes{Types: s.NodeTypes, Dial: s.DialNode, Commands: map[string]func() []engine.Usage{
-		"redis": sync.OnceValue(redis.Commands), "memcached": sync.OnceValue(memcached.Commands),
+		"redis": sync.OnceValue(redis.Usage), "memcached": sync.OnceValue(memcached.Usage),
 	}}
 }

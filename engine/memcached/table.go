@@ -118,10 +118,10 @@ func (c *command) sub(word []byte) *command {
 }
 
 // Commands implements engine.Engine.
-func (e *Engine) Commands() []engine.Usage { return Commands() }
+func (e *Engine) Commands() []engine.Usage { return Usage() }
 
-// Commands returns the usage of all commands.
-func Commands() (list []engine.Usage) {
+// Usage returns the usage of all commands.
+func Usage() (list []engine.Usage) {
 	var tell func(rows []command, in string)
 	tell = func(rows []command, in string) {
 		for i := range rows {

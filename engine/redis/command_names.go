@@ -28,8 +28,8 @@ func CommandNames() map[string][]string {
 // Commands implements engine.Engine.
 func (e *Engine) Commands() []engine.Usage { return usageOf(e.table) }
 
-// Commands returns the usage of all commands, under their original names.
-func Commands() []engine.Usage { return usageOf(command.NewTable(families())) }
+// Usage returns the usage of all commands, under their original names.
+func Usage() []engine.Usage { return usageOf(command.NewTable(families())) }
 
 func usageOf(table *command.Table) (list []engine.Usage) {
 	tell := func(cmd *command.Row) {
