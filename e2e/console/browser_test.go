@@ -47,7 +47,10 @@ type message struct {
 func browse(t testing.TB) *browser {
 	t.Helper()
 	args := []string{"--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync",
-		"--disable-extensions", "--hide-scrollbars", "--remote-debugging-port=0", "--remote-allow-origins=*"}
+		"--disable-extensions", "--hide-scrollbars", "--remote-debugging-port=0", "--remote-allow-origins=*",
+		"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost", // it must not call its maker's services
+		// These start processes or do work for every page, and the tests need none of them.
+		"--disable-features=BackForwardCache,RenderDocument,SpareRendererForSitePerProcess,AutofillServerCommunication,OptimizationHints,PaintHolding,Translate"}
 	if os.Geteuid() == 0 {
 		args = append(args, "--no-sandbox") // it does not start as root otherwise
 	}
@@ -146,7 +149,9 @@ func (b *browser) event(m message) error {
 		b.asked = append(b.asked, string(text))
 		return websocket.JSON.Send(b.conn, message{ID: b.last.Add(1), Session: b.session, Method: "Page.handleJavaScriptDialog", Params: map[string]any{"accept": true}})
 	case "Runtime.exceptionThrown", "Log.entryAdded":
-		b.wrong = append(b.wrong, string(text))
+		if !strings.Contains(string(text), `"source":"recommendation"`) { // such as hints for password managers
+			b.wrong = append(b.wrong, string(text))
+		}
 	}
 	return nil
 }

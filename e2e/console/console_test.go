@@ -3,6 +3,7 @@
 package console
 
 import (
+	"encoding/json"
 	"io"
 	"net/http"
 	"net/http/cookiejar"
@@ -53,10 +54,11 @@ func TestConsole(t *testing.T) {
 		photograph(b, at, dir)
 		return
 	}
+	_, charted := open(t, harness.Redis, "--maxmemory=64mb") // it records points while the other parts run
 	parts, passed := []struct {
 		name string
 		run  func(*browser)
-	}{{"redis", testRedis}, {"memcached", testMemcached}, {"login", testLogin}, {"service", testService}}, 0
+	}{{"redis", testRedis}, {"memcached", testMemcached}, {"login", testLogin}, {"service", testService}, {"charts", func(b *browser) { testCharts(b, charted) }}}, 0
 	for _, part := range parts {
 		t.Run(part.name, func(t *testing.T) {
 			b.TB = t
@@ -129,13 +131,15 @@ func testRedis(b *browser) {
 		b.Errorf("asked %q; the key is there: %v", b.asked, c.Do("exists", "bin:\x00\xff\"'"))
 	}
 
-	c.Do("del", "heat", "seats", "seen", "trending", "latency") // the list of the largest keys has ten places
+	c.Do("del", "songs", "heat", "seats", "seen", "trending", "latency") // the list of the largest keys has ten places
 	b.open(at + "top")
 	b.sees("Memory by prefix", "Largest keys", "Hot keys", "Memory by type", "user:1:name", evil)
 
 	c.Do("rpush", "queue", "first", "second") // anew: the console's own requests, more of them the longer it takes, push others out of the log
+	c.Do("object", "encoding", "board")
+	c.Do("eval", "return 1", "1", "tags")
 	b.open(at + "slow")
-	b.sees("queue\trpush queue first second", "the-test")
+	b.sees("queue\trpush queue first second", "board\tobject encoding board", "tags\teval return 1 1 tags", "the-test")
 	c.Do("config", "set", "slowlog-log-slower-than", "-1")
 	b.press("main form button")
 	b.sees("The log is empty", "No slow commands logged")
@@ -184,6 +188,18 @@ func testRedis(b *browser) {
 	}
 	b.send("the-test: Close", "Connection closed")
 	c.ExpectClosed()
+	b.clean()
+}
+
+// testCharts: a chart has a time axis, and shows the values under the pointer.
+func testCharts(b *browser, at string) {
+	b.size(1280, 800, false)
+	b.open(at)
+	b.until("!!document.querySelector('.plot text')") // it needs two points, and the page refreshes
+	b.sees("Hit rate\n\nNo data yet")
+	center := strings.Fields(b.eval("(r => `${r.x + r.width / 2} ${r.y + r.height / 2}`)(document.querySelector('.plot').getBoundingClientRect())"))
+	b.call("Input.dispatchMouseEvent", map[string]any{"type": "mouseMoved", "x": json.Number(center[0]), "y": json.Number(center[1])}, nil)
+	b.until(`/\d\d:\d\d:\d\d.*used [\d.]+ .?B.*limit 64 MB/s.test(document.querySelector('.tip')?.textContent)`)
 	b.clean()
 }
 

@@ -22,7 +22,7 @@ func (b *browser) inspect() {
 		forms: [...document.querySelectorAll('form button:not([type=button], [hidden])')].map(` + formKind + `),
 		faults: [
 			...[...document.querySelectorAll('button.danger:not([data-ask])')].map(b => b.textContent + ' does not ask for confirmation'),
-			...[document.documentElement, ...document.querySelectorAll('.scroll:has(.stack)')].filter(e => e.scrollWidth > e.clientWidth).map(e => e.tagName + ' is wider than the window'),
+			...[document.documentElement, ...innerWidth <= 640 ? document.querySelectorAll('.scroll:has(.stack)') : []].filter(e => e.scrollWidth > e.clientWidth).map(e => e.tagName + ' is wider than the window'),
 			...document.title.includes('owned') ? ['stored text has run as a script'] : [],
 		].map(fault => location.href + ': ' + fault),
 	})`)

@@ -22,7 +22,7 @@ func photograph(b *browser, at, dir string) {
 	pages := strings.Fields(os.Getenv("PAGES"))
 	if len(pages) == 0 {
 		b.open(at)
-		pages = strings.Fields(b.eval("[...document.querySelectorAll('nav a')].map(a => a.href).join(' ')"))
+		pages = strings.Fields(b.eval("[...document.querySelectorAll('header nav a')].map(a => a.href).join(' ')"))
 	}
 	for _, page := range pages {
 		if !strings.Contains(page, "://") {

@@ -12,9 +12,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/cachesrv/cachesrv/e2e/harness"
 )
@@ -22,8 +24,10 @@ import (
 // service is a browser that shows the console of a running service.
 type service struct {
 	*browser
-	dir, at  string
-	password string // of the cache shop
+	dir, at       string
+	program       string // the service's own copy of the binary
+	password      string // of the cache in use
+	securityGroup string
 }
 
 const userPassword = "the-password-of-ann"
@@ -34,13 +38,17 @@ func testService(b *browser) {
 	b.open(s.at)
 	b.send("Log in", "No caches.", "key=ADMIN", "secret=admin-secret")
 	for _, part := range []func(){
-		s.users, s.parameters, s.creation, s.data, s.security, s.alarms, s.backups, s.nodes, s.memcached, s.readOnly, s.deletion,
+		s.users, s.parameters, s.networks, s.creation, s.data, s.security, s.alarms, s.logs, s.backups, s.memcached, s.nodes, s.updates,
+		s.costs, s.readOnly, s.deletion,
 	} {
 		if part(); b.Failed() {
 			return
 		}
 	}
 	s.audited()
+	// The browser also logs the status of the requests that the test expects to be refused.
+	b.wrong = slices.DeleteFunc(b.wrong, regexp.MustCompile("responded with a status of 40[013]").MatchString)
+	b.clean()
 }
 
 func startService(b *browser) *service {
@@ -56,7 +64,9 @@ func startService(b *browser) *service {
 	}
 	port := harness.FreePort(b)
 	at, addresses := "127.0.0.1:"+strconv.Itoa(port), fmt.Sprintf("127.%d.%d.0/24", 100+port%100, port/100%256) // others may run the same test
-	cmd := exec.Command(harness.Bin(b), "service", "--dir="+s.dir, "--listen="+at, "--addresses="+addresses)
+	s.program = filepath.Join(b.TempDir(), "cachesrv")
+	harness.CopyBin(b, s.program)
+	cmd := exec.Command(s.program, "service", "--dir="+s.dir, "--listen="+at, "--addresses="+addresses)
 	var log strings.Builder
 	cmd.Stderr = &log
 	if err := cmd.Start(); err != nil {
@@ -117,9 +127,15 @@ func (s *service) runs(title, want string) {
 	}
 }
 
-// await waits until the HTML of a page matches a pattern and has no status other than a good one. It does not use the
-// browser, which costs much more CPU time.
+// await waits until the HTML of a page matches a pattern, and shows no operation in progress and no failure.
 func (s *service) await(path, pattern string) {
+	s.Helper()
+	wanted := regexp.MustCompile(pattern)
+	s.poll(path, func(html []byte) bool { return wanted.Match(html) && !unsettled.Match(html) })
+}
+
+// poll loads a page until it is as wanted. It does not use the browser, which costs much more CPU time.
+func (s *service) poll(path string, wanted func(html []byte) bool) {
 	s.Helper()
 	var cookies struct {
 		Cookies []struct{ Name, Value string }
@@ -132,16 +148,18 @@ func (s *service) await(path, pattern string) {
 	for _, c := range cookies.Cookies {
 		request.AddCookie(&http.Cookie{Name: c.Name, Value: c.Value})
 	}
-	wanted, client := regexp.MustCompile(pattern), http.Client{Timeout: harness.Patience}
-	harness.Eventually(s, harness.Patience, path+" shows "+pattern, func() (bool, string) {
+	client, html := http.Client{Timeout: harness.Patience}, []byte(nil)
+	if !harness.Poll(harness.Patience, 100*time.Millisecond, func() bool {
 		response, err := client.Do(request)
 		if err != nil {
-			return false, err.Error()
+			s.Fatal(err)
 		}
 		defer response.Body.Close()
-		html, err := io.ReadAll(response.Body)
-		return err == nil && wanted.Match(html) && !unsettled.Match(html), string(html)
-	})
+		html, err = io.ReadAll(response.Body)
+		return err == nil && wanted(html)
+	}) {
+		s.Fatalf("%s still shows:\n%s", path, html)
+	}
 }
 
 var unsettled = regexp.MustCompile("pill (busy|bad)")
@@ -175,6 +193,15 @@ func (s *service) asks(button, expected string, fields ...string) {
 	}
 }
 
+// A daily backup or a maintenance window would make a cache refuse changes at an unforeseeable time.
+const noDailyBackups = "SnapshotRetentionLimit=0"
+
+// window returns an hour that begins after some time, in the layout of a maintenance or backup window.
+func window(after time.Duration, layout string) string {
+	from := time.Now().UTC().Add(after)
+	return strings.ToLower(from.Format(layout) + "-" + from.Add(time.Hour).Format(layout))
+}
+
 const started = "Modification started"
 
 func (s *service) users() {
@@ -205,7 +232,16 @@ func (s *service) parameters() {
 	s.asks("maxmemory-policy: Reset", "Reset to the default")
 	s.follow("slowlog-log-slower-than: Edit")
 	s.send("Save parameter", "Parameter saved", "ParameterNameValues.member.1.ParameterValue=0")
-	s.shell("cachesrv service allow sg-local 127.0.0.0/8")
+}
+
+func (s *service) networks() {
+	s.open(s.at + "security-groups")
+	s.send("Create security group", "admits no client", "GroupName=office", "GroupDescription=the office")
+	s.follow("office")
+	s.send("Add rule", "tcp 11211", "CidrIp=10.0.0.0/8", "_ports=11211-11211")
+	s.send("Add rule", "Rule added", "CidrIp=127.0.0.0/8")
+	s.asks("10.0.0.0/8: Revoke", "Rule revoked")
+	s.securityGroup = s.eval("new URLSearchParams(location.search).get('id')")
 }
 
 // creation creates the cache shop with the defaults, which must be secure.
@@ -214,8 +250,8 @@ func (s *service) creation() {
 	s.follow("Create a cache")
 	s.sees("cache.own.small · 48 MB")
 	s.mark("Create cache")
-	s.enter("Name=shop", "Description="+evil, "CacheParameterGroupName=tuned", "SecurityGroupIds=sg-local")
-	s.sees("64 MB", "--replication-group-id shop", "--multi-az-enabled", "--security-group-ids sg-local", `--auth-token "$CACHE_PASSWORD"`)
+	s.enter("Name=shop", "Description="+evil, "CacheParameterGroupName=tuned", "SecurityGroupIds="+s.securityGroup, noDailyBackups)
+	s.sees("64 MB", "--replication-group-id shop", "--multi-az-enabled", "--security-group-ids "+s.securityGroup, `--auth-token "$CACHE_PASSWORD"`)
 	s.send("Create cache", "Save the password now")
 	_, s.password, _ = strings.Cut(s.snippet("Password"), "=")
 	s.snippet("Shell") // it appears when the cache is ready
@@ -252,7 +288,7 @@ func (s *service) data() {
 
 func (s *service) security() {
 	s.tab("shop", "security")
-	s.sees("required", "sg-local")
+	s.sees("required", "office")
 	s.asks("Use this user group", "user group team")
 	s.password = userPassword
 	s.tab("shop", "connect")
@@ -265,7 +301,7 @@ func (s *service) security() {
 	s.tab("shop", "security")
 	s.asks("Require TLS", "required")
 	s.tab("shop", "security")
-	s.asks("Save security groups", "Security groups\nnone", "SecurityGroupIds=sg-local")
+	s.asks("Save security groups", "Security groups\nnone", "SecurityGroupIds="+s.securityGroup)
 	s.tab("shop", "connect")
 	s.runs("Shell", "PONG")
 }
@@ -283,8 +319,10 @@ func (s *service) alarms() {
 }
 
 func (s *service) backups() {
+	s.tab("shop", "settings")
+	s.asks("Save settings", started, "ReplicationGroupDescription=sessions", "MultiAZEnabled=false", "PreferredMaintenanceWindow="+window(6*time.Hour, "Mon:15:04"))
 	s.tab("shop", "backups")
-	s.asks("Save schedule", started, "SnapshotRetentionLimit=2")
+	s.asks("Save schedule", started, "SnapshotRetentionLimit=2", "SnapshotWindow="+window(12*time.Hour, "15:04"))
 	s.settled("shop")
 	s.send("Back up", "Backup started", "SnapshotName=before")
 	s.await("backups", "Restore")
@@ -295,7 +333,7 @@ func (s *service) backups() {
 	s.open(s.at + "backups")
 	s.follow("before: Restore")
 	s.mark("Create cache")
-	s.enter("Name=sharded", "NumNodeGroups=2", "ReplicasPerNodeGroup=0", "Access=users")
+	s.enter("Name=sharded", "NumNodeGroups=2", "ReplicasPerNodeGroup=0", "Access=users", noDailyBackups)
 	s.sees("--snapshot-name before", "--user-group-ids team", "--num-node-groups 2")
 	s.send("Create cache", "The cache is being created")
 	s.tab("sharded", "connect")
@@ -303,6 +341,8 @@ func (s *service) backups() {
 	s.runs("Shell", "PONG")
 	s.tab("sharded", "scaling")
 	s.asks("Reshard", started, "NodeGroupCount=1")
+	s.tab("sharded", "settings")
+	s.asks("Delete cache", "The cache is being deleted", "_confirm=sharded")
 	s.open(s.at + "backups")
 	s.asks("before: Delete", "Backup deleted")
 }
@@ -320,8 +360,6 @@ func (s *service) nodes() {
 	primary("shop-001")
 	s.asks("shop-002: Reboot", "Reboot started")
 
-	s.tab("shop", "settings")
-	s.asks("Save settings", "valkey", "ReplicationGroupDescription=sessions", "MultiAZEnabled=false", "EngineVersion=")
 	s.tab("shop", "scaling")
 	s.asks("Change node type", started, "CacheNodeType=cache.own.small")
 	s.tab("shop", "scaling")
@@ -362,6 +400,43 @@ func (s *service) memcached() {
 	s.sees("page:1")
 }
 
+func (s *service) logs() {
+	s.tab("shop", "logs")
+	s.send("Deliver log", "engine-log")
+	s.await("log-group?name=shop", "Time .UTC.")
+	s.follow("engine-log: shop")
+	s.sees("shop-001")
+	s.asks("Set retention", "It is 7 days now", "retentionInDays=7")
+	s.send("Keep all events", "It is unlimited now")
+	s.tab("shop", "logs")
+	s.asks("engine-log: Stop", "No logs are delivered")
+	s.open(s.at + "logs")
+	s.asks("shop: Delete", "Log group deleted")
+}
+
+func (s *service) updates() {
+	harness.CopyBin(s, s.program+".new")
+	if err := os.Rename(s.program+".new", s.program); err != nil {
+		s.Fatal(err)
+	}
+	s.poll("updates", regexp.MustCompile("(?s)(not-applied<.*){2}").Match)
+	s.open(s.at + "updates")
+	s.asks("pages: Apply now", "has no warm standby")
+	s.asks("pages: Stop", "Update stopped")
+	s.asks("shop: Apply now", "Update started")
+	s.await("updates", "3/3")
+}
+
+func (s *service) costs() {
+	s.open(s.at + "costs")
+	s.sees("prices.csv")
+	s.shell(`printf 'item,price,term,upfront,currency\ncache.own.small,1,,,EUR\ncache.own.small,0.5,1,1200,EUR\n' > prices.csv`)
+	s.open(s.at + "costs")
+	s.sees("2,190.00 EUR", "The totals leave out what has no price", "cache.t4g.micro")
+	s.asks("Reserve", "Nodes reserved", "ReservedCacheNodeId=first")
+	s.sees("first", "1 × cache.own.small")
+}
+
 func (s *service) readOnly() {
 	s.send("Log out", "Log in")
 	s.send("Log in", "read-only", "key=READER", "secret=reader-secret")
@@ -381,7 +456,7 @@ func (s *service) readOnly() {
 }
 
 func (s *service) deletion() {
-	for _, id := range []string{"pages", "sharded", "shop"} {
+	for _, id := range []string{"pages", "shop"} {
 		s.tab(id, "settings")
 		if id == "pages" {
 			s.asks("Save settings", started, "EngineVersion=1.6.22")
@@ -396,6 +471,8 @@ func (s *service) deletion() {
 	s.asks("ann: Delete", "User deleted")
 	s.open(s.at + "parameter-groups")
 	s.asks("tuned: Delete", "Parameter group deleted")
+	s.open(s.at + "security-groups")
+	s.asks("office: Delete", "No security groups.")
 }
 
 // audited checks that the changes are in the audit log with their caller, and without secrets.

@@ -110,8 +110,8 @@ var charts = map[string][]chart{
 		{"Latency", inMicros, 10, []figure{{"mean", func(i interval) float64 {
 			return 1e6 * i.grown("commands_duration_seconds_total") / i.grown("commands_total")
 		}}, {"p99", func(i interval) float64 { return i.quantile("commands_latencies_usec", 0.99) }}}},
-		{"Evictions and expirations", aSecond, 1, []figure{{"evicted", rate("evicted_keys_total")}, {"expired", rate("expired_keys_total")}}},
-		{"Clients", inCounts, 5, []figure{{"connected", level("connected_clients")}, {"blocked", level("blocked_clients")}}},
+		{"Evictions and expirations", aSecond, 2, []figure{{"evicted", rate("evicted_keys_total")}, {"expired", rate("expired_keys_total")}}},
+		{"Clients", inCounts, 10, []figure{{"connected", level("connected_clients")}, {"blocked", level("blocked_clients")}}},
 		{"Network", page.Unit{Write: func(n float64) string { return page.Bytes(n) + "/s" }, Step: 1024}, 1024, []figure{{"out", rate("net_output_bytes_total")}, {"in", rate("net_input_bytes_total")}}},
 		{"CPU", inShares, 0.1, []figure{{"", func(i interval) float64 { return i.rate("cpu_user_seconds_total") + i.rate("cpu_sys_seconds_total") }}}},
 	},
@@ -121,8 +121,8 @@ var charts = map[string][]chart{
 			return share(i.grown("commands_total", "command", "get", "status", "hit"), i.grown("commands_total", "command", "get", "status", "miss"))
 		}}}},
 		{"Commands", aSecond, 10, []figure{{"get", rate("commands_total", "command", "get")}, {"set", rate("commands_total", "command", "set")}}},
-		{"Evictions and expirations", aSecond, 1, []figure{{"evicted", rate("items_evicted_total")}, {"expired", rate("items_reclaimed_total")}}},
-		{"Clients", inCounts, 5, []figure{{"connected", level("current_connections")}}},
+		{"Evictions and expirations", aSecond, 2, []figure{{"evicted", rate("items_evicted_total")}, {"expired", rate("items_reclaimed_total")}}},
+		{"Clients", inCounts, 10, []figure{{"connected", level("current_connections")}}},
 		{"Network", page.Unit{Write: func(n float64) string { return page.Bytes(n) + "/s" }, Step: 1024}, 1024, []figure{{"out", rate("written_bytes_total")}, {"in", rate("read_bytes_total")}}},
 		{"CPU", inShares, 0.1, []figure{{"", func(i interval) float64 {
 			return i.rate("process_user_cpu_seconds_total") + i.rate("process_system_cpu_seconds_total")

@@ -61,7 +61,7 @@ var memcachedNames = map[string]string{
 	"maxbytes": "maxmemory", "maxconns": "maxclients", "tcpport": "port", "udpport": "udp-port", "inter": "bind", "verbosity": "loglevel",
 	"evictions": "maxmemory-policy", "domain_socket": "unixsocket", "umask": "unixsocketperm", "binding_protocol": "protocol",
 	"idle_timeout": "timeout", "ssl_enabled": "enable-ssl", "growth_factor": "slab-growth-factor", "chunk_size": "slab-min-size",
-	"reqs_per_event": "requests-per-event", "num_napi_ids": "napi-ids", "watcher_logbuf_size": "watcher-buffer",
+	"reqs_per_event": "requests-per-event", "watcher_logbuf_size": "watcher-buffer",
 }
 
 // memcachedRowOf is rowOf for a field of "stats settings". It has no description, because units and values differ.

@@ -68,7 +68,8 @@ func (v *visit) act() error {
 // perform is the only place where the console changes the service. A change continues if the browser disconnects.
 func (v *visit) perform(version, action string, members url.Values) error {
 	v.done = ""
-	if _, err := v.api.Do(context.WithoutCancel(v.r.Context()), version, action, members); err != nil {
+	out, err := v.api.Do(context.WithoutCancel(v.r.Context()), version, action, members)
+	if err := cmp.Or(err, unprocessed(out)); err != nil {
 		return err
 	}
 	v.done = cmp.Or(confirmations[action], "Done.")
@@ -76,7 +77,7 @@ func (v *visit) perform(version, action string, members url.Values) error {
 }
 
 // translations convert fields that are not members of an action. Each ignores the forms that lack its fields.
-var translations = []func(url.Values){unfold, emptyList, removeNodes, timeInUTC}
+var translations = []func(url.Values){unfold, emptyList, removeNodes, timeInUTC, portRange}
 
 // emptyList sends the list that _list names even if none of its checkboxes is checked, so that it can be cleared.
 func emptyList(form url.Values) {
@@ -131,6 +132,19 @@ var confirmations = map[string]string{
 	"ModifyCacheParameterGroup": "Parameter saved.",
 	"ResetCacheParameterGroup":  "Reset to the default.",
 	"DeleteCacheParameterGroup": "Parameter group deleted.",
+
+	"CreateSecurityGroup":           "Security group created. It admits no client until you add a rule.",
+	"DeleteSecurityGroup":           "Security group deleted.",
+	"AuthorizeSecurityGroupIngress": "Rule added.",
+	"RevokeSecurityGroupIngress":    "Rule revoked.",
+
+	"PutRetentionPolicy":    "Retention set.",
+	"DeleteRetentionPolicy": "All events are kept.",
+	"DeleteLogGroup":        "Log group deleted.",
+
+	"BatchApplyUpdateAction":             "Update started.",
+	"BatchStopUpdateAction":              "Update stopped.",
+	"PurchaseReservedCacheNodesOffering": "Nodes reserved.",
 
 	"PutScalingPolicy":         "Auto scaling enabled.",
 	"DeregisterScalableTarget": "Auto scaling disabled.",

@@ -87,7 +87,7 @@ func conditionOf(a *cloudwatch.MetricAlarm) string {
 func alarmForm(caches []summary, topics []option) form {
 	target := choice("Cache", "Cache")
 	for _, c := range caches {
-		target.Options = append(target.Options, option{c.dimension() + "/" + c.ID, c.ID})
+		target.Options = append(target.Options, option{c.idMember() + "/" + c.ID, c.ID})
 	}
 	return form{Title: "Create an alarm", Version: cloudwatch.Model.Version, Action: "PutMetricAlarm", Hidden: []string{"Namespace", "AWS/ElastiCache", "Period", "60"}, Button: "Create alarm", Fields: []field{
 		input("AlarmName", "Name"), target, choice("Measure", "Metric", measures...),

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/cachesrv/cachesrv/engine/console/page"
@@ -43,6 +44,7 @@ func cacheTabs() []cacheTab {
 		{"scaling", "Scaling", nil, (*visit).scaling},
 		{"security", "Security", nil, (*visit).security},
 		{"backups", "Backups", (*cache).persistent, (*visit).cacheBackups},
+		{"logs", "Logs", (*cache).persistent, (*visit).cacheLogs},
 		{"events", "Events", nil, (*visit).cacheEvents},
 		{"settings", "Settings", nil, (*visit).settings},
 	}
@@ -87,9 +89,6 @@ func (c *cache) persistent() bool { return c.Engine != memcached }
 
 // sharded reports whether cluster mode is enabled.
 func (c *cache) sharded() bool { return c.group != nil && c.group.ClusterMode == "enabled" }
-
-// idMember returns the member by which actions name the cache.
-func (c *cache) idMember() string { return c.dimension() }
 
 // modification returns a form that modifies the cache immediately.
 func (c *cache) modification(title, button string, fields ...field) form {
@@ -187,6 +186,11 @@ func (c *cache) facts() []fact {
 	facts = append(facts, c.endpointFacts()...)
 	facts = append(facts, fact{"Parameter group", linked(c.parameterGroup(), link("parameter-group", "name", c.parameterGroup()))},
 		fact{"Maintenance window (UTC)", text(c.settings.PreferredMaintenanceWindow)})
+	pending := orZero(c.settings.PendingModifiedValues)
+	facts = append(facts, fact{"Pending node type", text(pending.CacheNodeType)}, fact{"Pending version", text(pending.EngineVersion)})
+	if pending.NumCacheNodes != nil {
+		facts = append(facts, fact{"Pending nodes", text(strconv.Itoa(*pending.NumCacheNodes))})
+	}
 	if g := c.group; g != nil {
 		facts = append(facts, fact{"Cluster mode", text(g.ClusterMode)}, fact{"Automatic failover", text(g.AutomaticFailover)}, fact{"Multi-AZ", text(g.MultiAZ)})
 		if migration := orZero(orZero(g.PendingModifiedValues).Resharding).SlotMigration; migration != nil {

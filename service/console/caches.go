@@ -24,8 +24,8 @@ type summary struct {
 	UserGroups                              []string
 }
 
-// dimension returns its CloudWatch dimension.
-func (s summary) dimension() string {
+// idMember returns the name of its ID in actions, which is also its CloudWatch dimension.
+func (s summary) idMember() string {
 	if s.Kind == group {
 		return "ReplicationGroupId"
 	}
@@ -151,7 +151,7 @@ func (v *visit) caches() (*screen, error) {
 	latest := v.latest()
 	for _, c := range list {
 		memory, hitRate, address := "–", "–", ""
-		if now, is := latest[c.dimension()+"/"+c.ID]; is {
+		if now, is := latest[c.idMember()+"/"+c.ID]; is {
 			memory, hitRate = percent(now.Memory), percent(now.HitRate)
 		}
 		if len(c.Endpoints) > 0 {

@@ -34,8 +34,8 @@ var (
 
 var (
 	memory    = chartSpec{"Memory, fullest node", inPercent, 100, []line{{"", "mDatabaseMemoryUsagePercentage"}}}
-	removed   = chartSpec{"Evictions and expirations", aSecond, 1, []line{{"evicted", "sEvictions/PERIOD(sEvictions)"}, {"expired", "sReclaimed/PERIOD(sReclaimed)"}}}
-	clients   = chartSpec{"Clients", inCounts, 5, []line{{"", "60*sCurrConnections/PERIOD(sCurrConnections)"}}}
+	removed   = chartSpec{"Evictions and expirations", aSecond, 2, []line{{"evicted", "sEvictions/PERIOD(sEvictions)"}, {"expired", "sReclaimed/PERIOD(sReclaimed)"}}}
+	clients   = chartSpec{"Clients", inCounts, 10, []line{{"", "60*sCurrConnections/PERIOD(sCurrConnections)"}}}
 	network   = chartSpec{"Network", bytesIn, 1024, []line{{"out", "sNetworkBytesOut/PERIOD(sNetworkBytesOut)"}, {"in", "sNetworkBytesIn/PERIOD(sNetworkBytesIn)"}}}
 	processor = chartSpec{"CPU, busiest node", inPercent, 10, []line{{"", "mEngineCPUUtilization"}}}
 )
@@ -78,7 +78,7 @@ func (v *visit) metricsSection(c *cache) (part section, err error) {
 	for _, p := range pasts {
 		part.Choices = append(part.Choices, page.Tab{Name: "Last " + p.Name, URL: link("cache", "kind", c.Kind, "id", c.ID, "past", p.Name), Current: p == chosen})
 	}
-	part.Charts, err = v.charts(c.dimension(), c.ID, c.Engine == memcached, chosen)
+	part.Charts, err = v.charts(c.idMember(), c.ID, c.Engine == memcached, chosen)
 	if !slices.ContainsFunc(part.Charts, func(c page.Chart) bool { return !c.Empty }) {
 		part.About = "Metrics are recorded every minute. The first values of a new cache appear within two minutes."
 	}

@@ -30,7 +30,7 @@ func (v *visit) connect(c *cache) (sections []section, err error) {
 
 func (c *cache) snippets() (list []snippet) {
 	if c.TLS {
-		list = append(list, snippet{"CA certificate (run on a host of the service, and copy the file to the client)", "cachesrv service ca > ca.crt"})
+		list = append(list, snippet{"CA certificate (run on a host of the service, and copy the file to the client)", "sudo cachesrv service ca > ca.crt"})
 	}
 	if !c.persistent() {
 		return append(list, c.memcachedSnippets()...)

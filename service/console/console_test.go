@@ -18,6 +18,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/api/autoscaling"
 	"github.com/cachesrv/cachesrv/service/api/cloudwatch"
 	"github.com/cachesrv/cachesrv/service/api/sns"
+	"github.com/cachesrv/cachesrv/service/internal/ec2"
 	"github.com/cachesrv/cachesrv/service/metrics"
 )
 
@@ -42,7 +43,6 @@ func many(t testing.TB, made *api.CreateReplicationGroupInput) *api.Server {
 			return &api.DescribeEventsOutput{Events: []api.Event{{SourceIdentifier: "cache-with-a-name-007", Message: "<b>it is made</b>"}}}, nil
 		}),
 		"DescribeSnapshots":            empty[api.DescribeSnapshotsInput, api.DescribeSnapshotsOutput](),
-		"DescribeAllowedNetworks":      empty[api.DescribeAllowedNetworksInput, api.DescribeAllowedNetworksOutput](),
 		"DescribeCacheSubnetGroups":    empty[api.DescribeCacheSubnetGroupsInput, api.DescribeCacheSubnetGroupsOutput](),
 		"DescribeCacheParameterGroups": empty[api.DescribeCacheParameterGroupsInput, api.DescribeCacheParameterGroupsOutput](),
 		"DescribeCacheEngineVersions":  empty[api.DescribeCacheEngineVersionsInput, api.DescribeCacheEngineVersionsOutput](),
@@ -79,6 +79,8 @@ func many(t testing.TB, made *api.CreateReplicationGroupInput) *api.Server {
 			made.Port = new(int(in.TargetTrackingScalingPolicyConfiguration.TargetValue))
 			return nil, nil
 		}),
+	}).Add(ec2.Model, api.Table{
+		"DescribeSecurityGroups": empty[ec2.DescribeSecurityGroupsInput, ec2.DescribeSecurityGroupsOutput](),
 	}).Add(sns.Model, api.Table{
 		"ListTopics": api.Handle(func(context.Context, *sns.ListTopicsInput) (*sns.ListTopicsOutput, error) {
 			return &sns.ListTopicsOutput{Topics: []sns.Topic{{TopicArn: "arn:aws:sns:x:0:oncall"}}}, nil

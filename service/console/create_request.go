@@ -38,7 +38,7 @@ func (c *creation) count(name string) int {
 }
 
 // request returns the action and its arguments. token is the password, if the cache gets one.
-func (c *creation) request(token string) (action, command string, arguments []argument) {
+func (c *creation) request(name, token string) (action, command string, arguments []argument) {
 	add := func(kind argumentKind, member, option string, values ...string) {
 		if len(values) > 0 && values[0] != "" {
 			arguments = append(arguments, argument{member, option, kind, values})
@@ -47,11 +47,11 @@ func (c *creation) request(token string) (action, command string, arguments []ar
 	copyField := func(kind argumentKind, member, option string) { add(kind, member, option, c.value(member)) }
 	if c.replicated() {
 		action, command = "CreateReplicationGroup", "create-replication-group"
-		add(scalarArgument, "ReplicationGroupId", "replication-group-id", c.value("Name"))
-		add(scalarArgument, "ReplicationGroupDescription", "replication-group-description", cmp.Or(c.value("Description"), c.value("Name")))
+		add(scalarArgument, "ReplicationGroupId", "replication-group-id", name)
+		add(scalarArgument, "ReplicationGroupDescription", "replication-group-description", cmp.Or(c.value("Description"), name))
 	} else {
 		action, command = "CreateCacheCluster", "create-cache-cluster"
-		add(scalarArgument, "CacheClusterId", "cache-cluster-id", c.value("Name"))
+		add(scalarArgument, "CacheClusterId", "cache-cluster-id", name)
 	}
 	copyField(scalarArgument, "Engine", "engine")
 	copyField(scalarArgument, "EngineVersion", "engine-version")
@@ -89,7 +89,7 @@ func (v *visit) submitCreation() (next func(*visit) (*screen, error), err error)
 		return nil, fmt.Errorf("The selected %s is not available. Check the form, and send it again.", c.stale[0]) //nolint:staticcheck // it is shown as it is
 	}
 	token := cmp.Or(c.sent.Get("AuthToken"), rand.Text())
-	action, _, arguments := c.request(token)
+	action, _, arguments := c.request(c.value("Name"), token)
 	members := url.Values{}
 	for _, a := range arguments {
 		for i, value := range a.values {
@@ -128,7 +128,7 @@ func (c *creation) review(r *http.Request) {
 	if r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https" {
 		scheme = "https"
 	}
-	_, command, arguments := c.request(passwordVariable)
+	_, command, arguments := c.request(cmp.Or(c.value("Name"), "NAME"), passwordVariable)
 	lines := []string{"cachesrv aws elasticache " + command, "--endpoint-url " + shellQuote(scheme+"://"+r.Host)}
 	for _, a := range arguments {
 		line := "--" + a.option

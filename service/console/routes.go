@@ -25,9 +25,15 @@ func routes() []route {
 		{"user", "", "Users", (*visit).user},
 		{"user-groups", "Access", "User groups", (*visit).userGroups},
 		{"user-group", "", "User groups", (*visit).userGroup},
+		{"security-groups", "Access", "Security groups", (*visit).securityGroups},
+		{"security-group", "", "Security groups", (*visit).securityGroup},
 		{"alarms", "Monitoring", "Alarms", (*visit).alarms},
 		{"events", "Monitoring", "Events", (*visit).events},
+		{"logs", "Monitoring", "Logs", (*visit).logGroups},
+		{"log-group", "", "Logs", (*visit).logGroup},
 		{"hosts", "Service", "Hosts", (*visit).hosts},
+		{"updates", "Service", "Updates", (*visit).updates},
+		{"costs", "Service", "Costs", (*visit).costs},
 	}
 }
 

@@ -4,9 +4,8 @@ package console
 
 import (
 	"cmp"
+	"slices"
 	"strings"
-
-	"github.com/cachesrv/cachesrv/service/api"
 )
 
 func (v *visit) security(c *cache) ([]section, error) {
@@ -18,9 +17,14 @@ func (v *visit) security(c *cache) ([]section, error) {
 	if err != nil {
 		return nil, err
 	}
-	var attached []string
+	var attached, names []string
 	for _, g := range c.settings.SecurityGroups {
-		attached = append(attached, strings.ToLower(g.SecurityGroupId))
+		id := strings.ToLower(g.SecurityGroupId)
+		i := slices.IndexFunc(networks, func(o option) bool { return o.Value == id })
+		if i < 0 { // a named network that is not listed as a security group; saving the form must keep it
+			i, networks = len(networks), append(networks, option{id, id})
+		}
+		attached, names = append(attached, id), append(names, networks[i].Label)
 	}
 	var list []form
 	if c.group != nil {
@@ -38,7 +42,7 @@ func (v *visit) security(c *cache) ([]section, error) {
 		f.Confirm = "Change the security groups of " + c.ID + "? Clients that no longer match are disconnected."
 		list = append(list, f)
 	}
-	return []section{{Facts: c.securityFacts(attached), Live: 3}, forms(list...)}, nil
+	return []section{{Facts: c.securityFacts(names), Live: 3}, forms(list...)}, nil
 }
 
 func (c *cache) securityFacts(securityGroups []string) []fact {
@@ -106,15 +110,4 @@ func (c *cache) userGroupForm(userGroups []option) form {
 		f.Fields[0].Value = c.UserGroups[0]
 	}
 	return f
-}
-
-func (v *visit) securityGroupOptions() (list []option, err error) {
-	out, err := ask[api.DescribeAllowedNetworksOutput](v, "", "DescribeAllowedNetworks")
-	if err != nil {
-		return nil, err
-	}
-	for _, n := range out.AllowedNetworks {
-		list = append(list, option{n.Name, n.Name})
-	}
-	return list, nil
 }

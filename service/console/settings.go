@@ -33,7 +33,7 @@ func (v *visit) settings(c *cache) ([]section, error) {
 			change("AutomaticFailoverEnabled", "Automatic failover", c.group.AutomaticFailover, opposite(c.group.AutomaticFailover)),
 			change("MultiAZEnabled", "Multi-AZ", c.group.MultiAZ, opposite(c.group.MultiAZ)))
 	}
-	return []section{forms(general, c.deletion())}, nil
+	return []section{forms(general), forms(c.deletion())}, nil
 }
 
 // opposite returns the option that switches a setting which is "enabled" or "disabled".

@@ -1,10 +1,15 @@
 // Enhancements of the pages: refreshing, search, confirmation, chart values and command help. Pages work without them.
 "use strict";
 
-for (const current of document.querySelectorAll("nav [aria-current]")) {
-	const nav = current.parentElement;
-	nav.scrollLeft = current.offsetLeft - nav.offsetLeft - (nav.clientWidth - current.offsetWidth) / 2;
+// In a narrow window, the menu and the tabs scroll to their current entry.
+function centerCurrent() {
+	for (const current of document.querySelectorAll("nav [aria-current]")) {
+		const nav = current.parentElement;
+		nav.scrollLeft = current.offsetLeft - nav.offsetLeft - (nav.clientWidth - current.offsetWidth) / 2;
+	}
 }
+centerCurrent();
+matchMedia("(max-width: 640px)").addEventListener("change", centerCurrent);
 
 // After a form has been sent, reloading must not send it again.
 if (document.body.dataset.url) history.replaceState(null, "", document.body.dataset.url);
