@@ -80,6 +80,9 @@ func (a *Aggregator) begin(entry, exit int64) {
 //
 // Here and below, float64 around a product prevents a fused multiply-add, so that replicas on other CPUs agree.
 func (a *Aggregator) add(list []Sample) (filled bool) {
+	if len(list) > 0 && a.addNumbers(list) {
+		return true
+	}
 	for _, x := range list {
 		v := x.Value
 		if !a.Kind.accepts(v) {
@@ -120,6 +123,41 @@ func (a *Aggregator) add(list []Sample) (filled bool) {
 		}
 	}
 	return filled
+}
+
+// addNumbers is add for the most common kinds, without its decisions for each sample (BenchmarkAggregate). It reports
+// false, and changes nothing, for other kinds and if NaN or an overflow needs those decisions.
+func (a *Aggregator) addNumbers(list []Sample) bool {
+	switch {
+	case a.Kind == Sum, a.Kind == Avg && !a.Flag:
+		sum := a.A
+		for _, x := range list {
+			sum += x.Value
+		}
+		if math.IsNaN(sum) || math.IsInf(sum, 0) {
+			return false
+		}
+		if a.A = sum; a.Kind == Avg {
+			a.N += uint64(len(list))
+		}
+	case math.IsNaN(list[0].Value):
+		return false
+	case a.Kind == Min:
+		for _, x := range list {
+			if x.Value < a.B {
+				a.B = x.Value
+			}
+		}
+	case a.Kind == Max:
+		for _, x := range list {
+			if x.Value > a.A {
+				a.A = x.Value
+			}
+		}
+	default:
+		return false
+	}
+	return true
 }
 
 func (a *Aggregator) addToMean(v float64) {

@@ -7,6 +7,7 @@ import (
 	"math"
 	"math/bits"
 	"slices"
+	"sort"
 )
 
 // Sample is a value at a time, which is not negative.
@@ -238,19 +239,73 @@ func (d *decoder) next() Sample {
 	return Sample{d.time, math.Float64frombits(d.value)}
 }
 
+// run is next for as many samples as fit into out, with the state in registers, and returns how many it has decoded. It
+// leaves the rare cases to next: the first sample, a 64-bit change of the step, and the last bytes of the data.
+func (d *decoder) run(out []Sample) int {
+	if d.raw || d.at < 0 {
+		return 0
+	}
+	const window = 16 // bytes that cover a sample's 38 + 13 + 64 bits at any offset
+	data, at, value, width, n := d.data, uint(d.at), d.value, uint(d.width), 0
+	for ; n < len(out) && int(at>>3)+window <= len(data); n++ {
+		b, used := (*[window]byte)(data[at>>3:]), at&7
+		w := le.Uint64(b[:]) >> used
+		if w&1 == 0 {
+			used, w = used+1, w>>1
+		} else {
+			class := uint(bits.TrailingZeros64(^w))
+			if class >= uint(len(stepWidths)-1) {
+				break
+			}
+			size := uint(stepWidths[class])
+			w >>= class + 1
+			d.step += int64(w<<(-size&63)) >> (-size & 63)
+			used, w = used+class+1+size, w>>(size&63)
+		}
+		if w&1 == 0 {
+			used++
+		} else {
+			if used += 2; w&2 != 0 {
+				width, used = uint(w>>7&63)+1, used+11
+				d.trailing = 64 - int(width) - int(w>>2&31)
+			}
+			i := used >> 3 & 7
+			xor := le.Uint64(b[i:])>>(used&7) | uint64(b[i+8])<<1<<(63-used&7)
+			value ^= xor & (1<<width - 1) << (uint(d.trailing) & 63)
+			used += width
+		}
+		at = at&^7 + used
+		d.time += d.step
+		out[n] = Sample{d.time, math.Float64frombits(value)}
+	}
+	d.at, d.value, d.width = int(at), value, int(width)
+	return n
+}
+
 // samples appends the samples from one time to another, both included.
 func (c *Chunk) samples(out []Sample, from, to int64) []Sample {
+	const batch = 64 // at most so many are decoded in vain
 	d := c.decoder()
-	for range c.Count {
-		x := d.next()
-		if x.Time > to {
-			break
+	for left := c.Count; left > 0; {
+		out = slices.Grow(out, batch)
+		list := out[len(out):][:min(left, batch)]
+		for n := d.run(list); n < len(list); n += 1 + d.run(list[n+1:]) {
+			list[n] = d.next()
 		}
-		if x.Time >= from {
-			out = append(out, x)
+		if left -= len(list); list[len(list)-1].Time > to {
+			list, left = list[:firstFrom(list, to+1)], 0
 		}
+		if len(list) > 0 && list[0].Time < from {
+			list = list[:copy(list, list[firstFrom(list, from):])]
+		}
+		out = out[:len(out)+len(list)]
 	}
 	return out
+}
+
+// firstFrom returns the position of the first sample that is not earlier than t.
+func firstFrom(list []Sample, t int64) int {
+	return sort.Search(len(list), func(i int) bool { return list[i].Time >= t })
 }
 
 // Encode returns a chunk in Go memory with the samples, which are in order. Its capacity is size, or more if they need it.

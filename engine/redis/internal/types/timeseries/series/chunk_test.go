@@ -20,7 +20,7 @@ func TestChunksKeepEveryBit(t *testing.T) {
 	for round := range 200 {
 		var list []Sample
 		x := Sample{}
-		for range 1 + rnd.IntN(40) {
+		for range 1 + rnd.IntN(150) {
 			x.Time += 1 + rnd.Int64N(1<<rnd.IntN(56))
 			x.Value = math.Float64frombits(math.Float64bits(x.Value) ^ rnd.Uint64()>>rnd.IntN(70)<<rnd.IntN(64))
 			list = append(list, x)
@@ -29,6 +29,10 @@ func TestChunksKeepEveryBit(t *testing.T) {
 		in := Chunk{Raw: c.Raw, Size: c.Size, Count: c.Count, Bits: c.Bits, First: c.First, Data: c.Data[:c.Used()]}
 		if !in.Import() || !sameSamples(in.samples(nil, 0, math.MaxInt64), list) {
 			t.Fatalf("%v do not come back", list)
+		}
+		i := rnd.IntN(len(list))
+		if part := list[i:][:1+rnd.IntN(len(list)-i)]; !sameSamples(c.samples(nil, part[0].Time, part[len(part)-1].Time), part) {
+			t.Fatalf("%v do not come back from %v", part, list)
 		}
 		if !c.Raw && (in.Delta != c.Delta || in.Leading != c.Leading || in.Trailing != c.Trailing) {
 			t.Fatalf("imported state %+v, want %+v", in, c)

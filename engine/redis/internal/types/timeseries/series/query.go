@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"sort"
 )
 
 // Query describes what to read from a series.
@@ -104,10 +105,7 @@ func (g *aggregation) add(list []Sample) bool {
 		if x := list[0]; (!g.open || x.Time < g.first || x.Time > g.last) && !g.advance(x) {
 			return false
 		}
-		n := 1
-		for n < len(list) && list[n].Time >= g.first && list[n].Time <= g.last {
-			n++
-		}
+		n := sort.Search(len(list), func(i int) bool { return list[i].Time < g.first || list[i].Time > g.last })
 		for i := range g.states {
 			if g.states[i].add(list[:n]) {
 				g.filled |= 1 << i
