@@ -38,11 +38,22 @@ func TestAggregation(t *testing.T) {
 		TS.RANGE a 14 20 AGGREGATION twa 10 => 10 5.625
 		TS.RANGE a 18 24 AGGREGATION twa 10 EMPTY => 10 7 20 8.5
 		TS.REVRANGE a 18 24 AGGREGATION twa 10 EMPTY => 20 8.5 10 7
+		TS.RANGE a 13 17 AGGREGATION twa 10 => 10 4
+		TS.REVRANGE a 13 17 AGGREGATION twa 10 => 10 4
 		TS.RANGE a 76 100 AGGREGATION twa 10 EMPTY =>
 		TS.REVRANGE a - + FILTER_BY_VALUE 0 6 COUNT 2 => 75 4 17 6
 		TS.RANGE a - + FILTER_BY_TS 58 13 14 => 13 2 58 -1
 		TS.ADD a 9223372036854775807 1
 		TS.REVRANGE a - + COUNT 2 AGGREGATION count 1 EMPTY => 9223372036854775807 1 9223372036854775806 0`)
+}
+
+func TestAggregationSkipsNaNAndSurvivesOverflow(t *testing.T) {
+	run(t, `
+		TS.CREATE a
+		TS.MADD a 5 nan a 8 -1 a 11 11 a 12 nan a 13 3 a 21 1e308 a 22 1e308
+		TS.RANGE a 0 19 AGGREGATION min,max,sum,avg 10 => 0 -1 -1 -1 -1 10 3 11 14 7
+		TS.RANGE a 20 + AGGREGATION avg,sum 10 => 20 1E308 Infinity
+		TS.RANGE a - + COUNT 1 AGGREGATION twa 7 EMPTY => 0 NaN`)
 }
 
 func TestRetentionAndDuplicates(t *testing.T) {

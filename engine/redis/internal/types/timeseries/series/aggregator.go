@@ -193,7 +193,9 @@ func (a *Aggregator) leave(x Sample) {
 
 // interpolate returns the point at t of the line through two samples.
 func interpolate(p, q Sample, t int64) Sample {
-	if p.Time > q.Time {
+	if p.Time == q.Time { // a sample at the end of a range is its own neighbor
+		return Sample{t, p.Value}
+	} else if p.Time > q.Time {
 		p, q = q, p
 	}
 	return Sample{t, p.Value + float64(t-p.Time)*(q.Value-p.Value)/float64(q.Time-p.Time)}

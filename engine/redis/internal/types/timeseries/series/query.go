@@ -52,12 +52,12 @@ func (q *Query) Select(s *Series, pending *Sample, yield func([]Sample) bool) bo
 	return s.Scan(from, to, false, filtered) && filtered([]Sample{*pending})
 }
 
-// aggregation is a running Aggregate. "Before" and "after" are in the order of the query, except for the series' own
-// methods.
+// aggregation is a running Aggregate. "Before" and "after" are in the order of the query, except for the methods
+// of near.
 type aggregation struct {
 	*Query
-	series *Series
-	yield  func(t int64, values []float64) bool
+	near  neighbors
+	yield func(t int64, values []float64) bool
 
 	states   []Aggregator
 	values   []float64
@@ -73,7 +73,7 @@ type aggregation struct {
 // Empty adds the buckets between those that have samples. With TWA it also adds those at the ends of the range, and
 // all of them only where the line through the samples crosses them.
 func (q *Query) Aggregate(s *Series, pending *Sample, yield func(t int64, values []float64) bool) {
-	g := aggregation{Query: q, series: s, yield: yield, weighted: slices.Contains(q.Kinds, TWA)}
+	g := aggregation{Query: q, near: neighbors{series: s}, yield: yield, weighted: slices.Contains(q.Kinds, TWA)}
 	g.states, g.values = make([]Aggregator, len(q.Kinds)), make([]float64, len(q.Kinds))
 	for i, k := range q.Kinds {
 		g.states[i] = NewAggregator(k)
@@ -157,7 +157,11 @@ func (g *aggregation) edges(first, last int64) (entry, exit int64) {
 
 // neighbor returns the closest number that is earlier than an edge, or not earlier.
 func (g *aggregation) neighbor(edge int64, later bool) (Sample, bool) {
-	if found := g.series.nearest(edge, later, 1); len(found) > 0 {
+	find := g.near.before
+	if later {
+		find = g.near.after
+	}
+	if found := find(edge); len(found) > 0 {
 		return found[0], true
 	}
 	return Sample{}, false
@@ -180,7 +184,7 @@ func (g *aggregation) close() bool {
 			g.values[i] = a.result()
 		case a.Kind == TWA:
 			low, high := g.span(g.first, g.last)
-			g.values[i] = estimate(g.series.nearest(low, false, 2), g.series.nearest(high, true, 2), low, high)
+			g.values[i] = estimate(g.near.before(low), g.near.after(high), low, high)
 		default:
 			g.values[i] = a.blank()
 		}
@@ -196,7 +200,7 @@ func (g *aggregation) gap(from, to int64, outer bool) bool {
 	}
 	var earlier, later []Sample
 	if g.weighted {
-		earlier, later = g.series.nearest(from, false, 1), g.series.nearest(addTimes(to, 1), true, 1)
+		earlier, later = g.near.before(from), g.near.after(addTimes(to, 1))
 		if len(earlier) == 0 || len(later) == 0 {
 			return true
 		}
@@ -232,9 +236,9 @@ func estimate(earlier, later []Sample, low, high int64) float64 {
 	switch {
 	case len(earlier) > 0 && len(later) > 0:
 		return (interpolate(earlier[0], later[0], low).Value + interpolate(earlier[0], later[0], high).Value) / 2
-	case len(earlier) > 1 && float64(low-earlier[0].Time) < float64(earlier[0].Time-earlier[1].Time)/2:
+	case len(earlier) > 1 && low-earlier[0].Time < (earlier[0].Time-earlier[1].Time)/2:
 		return earlier[0].Value
-	case len(later) > 1 && float64(later[0].Time-high) < float64(later[1].Time-later[0].Time)/2:
+	case len(later) > 1 && later[0].Time-high < (later[1].Time-later[0].Time)/2:
 		return later[0].Value
 	}
 	return math.NaN()

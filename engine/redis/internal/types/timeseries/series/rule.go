@@ -70,9 +70,10 @@ func (r *Rule) Closed(src *Series, t int64) bool {
 func (r *Rule) recompute(src *Series, t int64) (a Aggregator, filled bool) {
 	first, last := r.Bucket(t)
 	a = NewAggregator(r.State.Kind)
+	near := neighbors{series: src}
 	if a.begin(first, addTimes(last, 1)); a.Kind == TWA {
-		for _, x := range src.nearest(first, false, 1) {
-			a.enter(x)
+		if found := near.before(first); len(found) > 0 {
+			a.enter(found[0])
 		}
 	}
 	src.Scan(first, last, false, func(list []Sample) bool {
@@ -80,8 +81,8 @@ func (r *Rule) recompute(src *Series, t int64) (a Aggregator, filled bool) {
 		return true
 	})
 	if a.Kind == TWA && last < math.MaxInt64 {
-		for _, x := range src.nearest(last+1, true, 1) {
-			a.leave(x)
+		if found := near.after(last + 1); len(found) > 0 {
+			a.leave(found[0])
 		}
 	}
 	return a, filled

@@ -315,22 +315,3 @@ func (s *Series) Scan(from, to int64, reverse bool, yield func([]Sample) bool) b
 	}
 	return true
 }
-
-// nearest returns up to n samples that are earlier than t, or not earlier, the closest first. It skips NaN.
-func (s *Series) nearest(t int64, later bool, n int) (found []Sample) {
-	from, to := int64(0), t-1
-	if later {
-		from, to = t, math.MaxInt64
-	}
-	s.Scan(from, to, !later, func(list []Sample) bool {
-		for _, x := range list {
-			if !math.IsNaN(x.Value) {
-				if found = append(found, x); len(found) == n {
-					return false
-				}
-			}
-		}
-		return true
-	})
-	return found
-}
