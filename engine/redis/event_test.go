@@ -52,6 +52,18 @@ func TestEventsInBothWays(t *testing.T) {
 	sub.hear("__keyspace@0__:l lpush", "__keyevent@0__:lpop l", "__keyevent@0__:set k", "end ")
 }
 
+func TestEventsOfTimeSeries(t *testing.T) {
+	sub, c := listenToEvents(t, newRig(t, core.Options{}), "EA")
+	c.expect(":5\r\n", "TS.ADD", "a", "5", "1", "DUPLICATE_POLICY", "last", "IGNORE", "2", "2")
+	c.expect(":5\r\n", "TS.ADD", "a", "6", "1") // this sample and the next two are ignored, and reported all the same
+	c.expect("*1\r\n:5\r\n", "TS.MADD", "a", "6", "1")
+	c.expect(":5\r\n", "TS.INCRBY", "a", "1", "TIMESTAMP", "6")
+	c.expect("-ERR TSDB: invalid value\r\n", "TS.ADD", "a", "9", "x")
+	c.expect(":1\r\n", "TS.DEL", "a", "0", "9")
+	sub.hear("__keyevent@0__:ts.add a", "__keyevent@0__:ts.add a", "__keyevent@0__:ts.add a", "__keyevent@0__:ts.incrby a",
+		"__keyevent@0__:ts.del a")
+}
+
 // Events of other databases are told there.
 func TestEventsOfDatabases(t *testing.T) {
 	sub, c := listenToEvents(t, newRig(t, core.Options{}), "EAn")

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/typetest"
+	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
 var framing = regexp.MustCompile(`(?m)^([*$]\d+\r\n|[:+])`)
@@ -118,4 +119,19 @@ func TestLabelIndexFollowsTheKeys(t *testing.T) {
 		AUTH u any
 		TS.QUERYINDEX room=attic =>
 		TS.MGET FILTER room=attic => -NOPERM TSDB: current user doesn't have read permission to one or more keys that match the specified filter`)
+}
+
+func TestRestoreRefusesAChunkThatClaimsMoreThanItsData(t *testing.T) {
+	c := typetest.New(t)
+	c.Want(":7\r\n", "TS.ADD", "a", "7", "1", "CHUNK_SIZE", "48")
+	_, dump, _ := strings.Cut(strings.TrimSuffix(c.Do("DUMP", "a"), "\r\n"), "\r\n")
+	kind, value, err := rdb.Unframe([]byte(dump))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.Want("+OK\r\n", "RESTORE", "b", "0", string(rdb.Payload(kind, value)))
+	value[strings.LastIndex(string(value), "\x02\x30\x02\x01")+1] = 56 // the chunk's size, before its count
+	if got := c.Do("RESTORE", "c", "0", string(rdb.Payload(kind, value))); !strings.HasPrefix(got, "-ERR Bad data format") {
+		t.Errorf("got %q", got)
+	}
 }

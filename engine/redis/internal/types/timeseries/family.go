@@ -89,8 +89,9 @@ var (
 // handle is an open series and its key.
 type handle struct {
 	series.Series
-	key  core.Key
-	item core.Item
+	key     core.Key
+	item    core.Item
+	created bool // by this command
 }
 
 // open reports whether the item is a series.

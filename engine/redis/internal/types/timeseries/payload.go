@@ -237,7 +237,8 @@ func (f reader) chunk(raw bool) series.Chunk {
 			f.Uint()
 		}
 	}
-	if k.Data = f.Bytes(); f.Err() == nil && !k.Import() {
+	// A payload has the whole capacity. If it could claim more, save would write megabytes for each of its few bytes.
+	if k.Data = f.Bytes(); f.Err() == nil && (k.Size > len(k.Data) || !k.Import()) {
 		f.Fail("damaged chunk")
 	}
 	return k

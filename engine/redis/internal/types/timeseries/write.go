@@ -41,7 +41,7 @@ func (h *handle) create(c *command.Context, o options) error {
 	if err := put(c, c.Keys[0], &s); err != nil {
 		return err
 	}
-	h.find(c, c.Keys[0])
+	h.created = h.find(c, c.Keys[0])
 	return nil
 }
 
@@ -126,7 +126,8 @@ func parseSample(c *command.Context, args [][]byte) (x series.Sample, err error)
 	return x, nil
 }
 
-// write adds a sample and applies the rules. It reports false for a sample that IGNORE drops.
+// write adds a sample and applies the rules. It reports false for a sample that IGNORE drops. If it fails, it deletes a
+// series that was created for the sample, because nothing will be replicated.
 func (h *handle) write(c *command.Context, x series.Sample, p series.Policy) (bool, error) {
 	last, empty := h.Last(), h.Count() == 0
 	if h.Retention > 0 && last.Time-x.Time > h.Retention {
@@ -142,7 +143,9 @@ func (h *handle) write(c *command.Context, x series.Sample, p series.Policy) (bo
 		}
 		return h.Put(x, p)
 	})
-	if err == nil && h.Linked() {
+	if err != nil && h.created {
+		c.Tx.Delete(c.DB, h.key)
+	} else if err == nil && h.Linked() {
 		h.compact(c, x, appends)
 	}
 	return err == nil, err
@@ -167,9 +170,12 @@ func cmdADD(c *command.Context) error {
 	if err != nil {
 		return err
 	}
-	if stored, err := h.write(c, x, p); err != nil || !stored {
-		c.Integer(h.Last().Time)
+	if stored, err := h.write(c, x, p); err != nil {
 		return err
+	} else if !stored {
+		c.Notice(command.ClassModule, "ts.add", h.key)
+		c.Integer(h.Last().Time)
+		return nil
 	}
 	if c.Changed(1); c.Args[2][0] == '*' && c.Tx.Journalling() {
 		c.Record(slices.Concat(c.Args[:2], [][]byte{strconv.AppendInt(nil, x.Time, 10)}, c.Args[3:])...)
@@ -201,6 +207,8 @@ func cmdMADD(c *command.Context) error {
 				record = append(record, args[0], strconv.AppendInt(nil, t, 10), args[2])
 			}
 			c.Event(command.ClassModule, "ts.add", k)
+		} else {
+			c.Notice(command.ClassModule, "ts.add", k)
 		}
 	}
 	if record != nil {
@@ -258,9 +266,12 @@ func increment(c *command.Context, sign float64) error {
 	if math.IsNaN(last.Value) {
 		return refusal("cannot increment/decrement NaN value")
 	}
-	if stored, err := h.write(c, series.Sample{Time: t, Value: last.Value + sign*by}, series.KeepLast); err != nil || !stored {
-		c.Integer(last.Time)
+	if stored, err := h.write(c, series.Sample{Time: t, Value: last.Value + sign*by}, series.KeepLast); err != nil {
 		return err
+	} else if !stored {
+		c.Notice(command.ClassGeneric, c.Cmd.Name, h.key)
+		c.Integer(last.Time)
+		return nil
 	}
 	if c.Changed(1); !timed && c.Tx.Journalling() { // the first TIMESTAMP counts
 		c.Record(slices.Concat(c.Args[:3], [][]byte{[]byte("TIMESTAMP"), strconv.AppendInt(nil, t, 10)}, c.Args[3:])...)
