@@ -117,7 +117,7 @@ func cmdRESTORE(c *command.Context) error {
 		decoders.Put(d)
 	}()
 	if n, err := d.Open(kind, value); err != nil || n != len(value) {
-		if module, ok := rdb.ModuleOf(c.Args[3]); ok && !c.Server.Types.Loads(module.Name) {
+		if module, ok := rdb.ModuleOf(c.Args[3][:1+len(value)]); ok && !c.Server.Types.Loads(module.Name) {
 			return command.Errorf("%v: key '%s' has a value of the module type %s, which is not supported", command.ErrBadData, command.CString(k.Name, 128), module.Name)
 		}
 		return command.ErrBadData
