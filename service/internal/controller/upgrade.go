@@ -14,7 +14,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// outdatedNodes returns the nodes whose servers run another binary than the installed one.
+// outdatedNodes returns the nodes for whose servers the installed binary is an update.
 func (ctl *controller) outdatedNodes(c *records.Cache) (ids []string) {
 	for _, sh := range c.Shards {
 		for _, n := range sh.Nodes {

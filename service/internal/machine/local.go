@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -29,6 +30,8 @@ type Local struct {
 	Program string
 	log     hclog.Logger
 	Sockets endpoints
+
+	olderLogged atomic.Int64 // the modification time of the last binary that was logged as older
 }
 
 // NewLocal returns this host. dir is the service's directory, and program the binary that nodes run.
@@ -55,9 +58,20 @@ func (h *Local) Launch(node string, args ...string) (*Server, error) {
 }
 
 func (h *Local) Outdated(p *Server) bool {
-	runs, err := os.Stat(fmt.Sprintf("/proc/%d/exe", p.PID))
+	running := fmt.Sprintf("/proc/%d/exe", p.PID)
+	runs, err := os.Stat(running)
 	installed, none := os.Stat(h.Program)
-	return err == nil && none == nil && !os.SameFile(runs, installed)
+	if err != nil || none != nil || os.SameFile(runs, installed) {
+		return false
+	}
+	if !readBuild(h.Program).olderThan(readBuild(running)) {
+		return true
+	}
+	// An older binary may be unable to read the node's files.
+	if stamp := installed.ModTime().UnixNano(); h.olderLogged.Swap(stamp) != stamp {
+		h.log.Warn("the installed binary is older than that of a running node, so it is not an update", "program", h.Program)
+	}
+	return false
 }
 
 func (h *Local) Dial(node string) (conn net.Conn, err error) {

@@ -16,7 +16,7 @@ type Machine interface {
 	Find(node string) (*Server, error)
 	// Launch starts a server with the settings in the node's directory.
 	Launch(node string, args ...string) (*Server, error)
-	// Outdated reports whether a server runs another binary than the installed one.
+	// Outdated reports whether a server runs another binary than the installed one, unless that is known to be older.
 	Outdated(p *Server) bool
 	// Dial connects to the Unix socket of a node's server.
 	Dial(node string) (net.Conn, error)
