@@ -37,7 +37,8 @@ type Action struct {
 	Absent bool         // it has no handler, and no input and output types
 	In     reflect.Type // a structure, as are all inputs and outputs
 	Out    reflect.Type
-	paging *Paging // nil if the action is not paginated
+	paging *Paging      // nil if the action is not paginated
+	full   reflect.Type // see NewFilledAction
 }
 
 // NewAction returns an action with the given input and output types.
@@ -91,7 +92,7 @@ func (t Table) check(m *Model) {
 		switch {
 		case a == nil:
 			panic(fmt.Sprintf("api: a handler is registered for %s, which is not an action of %s", name, m.Name))
-		case h.in != a.In || h.out != a.Out:
+		case !h.fits(a):
 			panic(fmt.Sprintf("api: the handler of %s takes %v and returns %v, not %v and %v", name, h.in, h.out, a.In, a.Out))
 		}
 	}

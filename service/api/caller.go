@@ -21,21 +21,23 @@ type Caller struct {
 	Address string // host:port of the peer
 	Via     string // "api" or "console"
 
-	remote  bool
-	warning atomic.Pointer[string]
+	remote   bool
+	readOnly bool
+	warning  atomic.Pointer[string]
 }
 
 type callerKey struct{}
 
 // WithCaller returns the context for the in-process calls of a console request, which was authenticated with key.
+// It implies [WithFullOutputs].
 func (s *Server) WithCaller(ctx context.Context, r *http.Request, key string) context.Context {
-	return withCaller(ctx, r, key, "console")
+	return WithFullOutputs(s.withCaller(ctx, r, key, "console"))
 }
 
-func withCaller(ctx context.Context, r *http.Request, key, via string) context.Context {
+func (s *Server) withCaller(ctx context.Context, r *http.Request, key, via string) context.Context {
 	peer, err := netip.ParseAddrPort(r.RemoteAddr)
 	remote := err == nil && !peer.Addr().Unmap().IsLoopback() || page.Proxied(r)
-	return context.WithValue(ctx, callerKey{}, &Caller{Key: key, Address: r.RemoteAddr, Via: via, remote: remote})
+	return context.WithValue(ctx, callerKey{}, &Caller{Key: key, Address: r.RemoteAddr, Via: via, remote: remote, readOnly: s.ReadOnly(key)})
 }
 
 // CallerOf returns the caller of a request, or nil.
@@ -43,6 +45,9 @@ func CallerOf(ctx context.Context) *Caller {
 	c, _ := ctx.Value(callerKey{}).(*Caller)
 	return c
 }
+
+// ReadOnly reports whether the caller's access key may only read. c may be nil.
+func (c *Caller) ReadOnly() bool { return c != nil && c.readOnly }
 
 // Warning returns the warning about the responses that the caller has received, or "". c may be nil.
 func (c *Caller) Warning() string {

@@ -21,7 +21,7 @@ func (s *Server) Do(ctx context.Context, version, action string, members url.Val
 	if err != nil {
 		return nil, err
 	}
-	return s.call(ctx, of, a, in)
+	return s.callInProcess(ctx, of, a, in)
 }
 
 // Call is like Do, with a decoded input.
@@ -30,7 +30,7 @@ func (s *Server) Call(ctx context.Context, version, action string, in any) (any,
 	if err != nil {
 		return nil, err
 	}
-	return s.call(ctx, of, a, in)
+	return s.callInProcess(ctx, of, a, in)
 }
 
 func (s *Server) inside(version, action string) (served, *Action, error) {

@@ -140,13 +140,13 @@ type DescribeReplicationGroupsOutput struct {
 	ReplicationGroups []ReplicationGroup `item:"ReplicationGroup"`
 }
 
-// Deprecated: DescribeReservedCacheNodes returns a [ReservedCacheNodeMessage].
+// DescribeReservedCacheNodesOutput has entries without members. [ReservedCacheNodeMessage] is the full output; see [WithFullOutputs].
 type DescribeReservedCacheNodesOutput struct {
 	Marker             string
 	ReservedCacheNodes []struct{} `item:"ReservedCacheNode"`
 }
 
-// Deprecated: DescribeReservedCacheNodesOfferings returns a [ReservedCacheNodesOfferingMessage].
+// DescribeReservedCacheNodesOfferingsOutput has entries without members. [ReservedCacheNodesOfferingMessage] is the full output; see [WithFullOutputs].
 type DescribeReservedCacheNodesOfferingsOutput struct {
 	Marker                      string
 	ReservedCacheNodesOfferings []struct{} `item:"ReservedCacheNodesOffering"`
@@ -162,7 +162,7 @@ type DescribeServerlessCachesOutput struct {
 	ServerlessCaches []struct{} `item:"member"`
 }
 
-// Deprecated: DescribeServiceUpdates returns a [ServiceUpdatesMessage].
+// DescribeServiceUpdatesOutput has entries without members. [ServiceUpdatesMessage] is the full output; see [WithFullOutputs].
 type DescribeServiceUpdatesOutput struct {
 	Marker         string
 	ServiceUpdates []struct{} `item:"ServiceUpdate"`
@@ -173,7 +173,7 @@ type DescribeSnapshotsOutput struct {
 	Snapshots []Snapshot `item:"Snapshot"`
 }
 
-// Deprecated: DescribeUpdateActions returns a [UpdateActionsMessage].
+// DescribeUpdateActionsOutput has entries without members. [UpdateActionsMessage] is the full output; see [WithFullOutputs].
 type DescribeUpdateActionsOutput struct {
 	Marker        string
 	UpdateActions []struct{} `item:"UpdateAction"`

@@ -39,7 +39,7 @@ func TestEveryListHasASortKey(t *testing.T) {
 		if a.paging == nil {
 			continue
 		}
-		out := a.Out
+		out := a.FullOut()
 		if a.paging.Inner != "" {
 			out = out.Field(0).Type.Elem()
 		}

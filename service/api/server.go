@@ -113,7 +113,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, form *wire, mode
 	if err != nil {
 		return nil, err
 	}
-	ctx := withCaller(r.Context(), r, key, "api")
+	ctx := s.withCaller(r.Context(), r, key, "api")
 	of, name, input, err := form.read(r, body)
 	if err != nil {
 		return nil, err
@@ -187,6 +187,9 @@ func (s *Server) runHandler(ctx context.Context, of served, a *Action, in any) (
 		}
 	}()
 	if h, ok := of.table[a.Name]; ok {
+		if h.untyped() {
+			in = &struct{}{}
+		}
 		return h.call(ctx, in)
 	}
 	return unanswered(of.model, a, in)

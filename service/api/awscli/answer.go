@@ -115,9 +115,9 @@ func readAnswer(a *api.Action, status int, text []byte) (*answer, error) {
 	}
 	result := newAnswer()
 	if r := root.child(a.Name + "Result"); r != nil {
-		result.value = result.part(r, a.Out)
+		result.value = result.part(r, a.FullOut())
 	} else if root.child("requestId") != nil { // EC2 has no element around the result
-		result.value = result.part(root, a.Out)
+		result.value = result.part(root, a.FullOut())
 	}
 	return result, nil
 }

@@ -74,7 +74,7 @@ func paging(a *api.Action) (p *api.Paging, lists []string) {
 		return p, []string{p.List}
 	}
 	_, in := a.In.FieldByName("NextToken")
-	_, out := a.Out.FieldByName("NextToken")
+	_, out := a.FullOut().FieldByName("NextToken")
 	if !in || !out {
 		return nil, nil
 	}
@@ -84,7 +84,7 @@ func paging(a *api.Action) (p *api.Paging, lists []string) {
 			p.Limit = name
 		}
 	}
-	for _, m := range api.MembersOf(a.Out) {
+	for _, m := range api.MembersOf(a.FullOut()) {
 		if m.Item != "" {
 			lists = append(lists, m.Name)
 		}

@@ -289,7 +289,7 @@ func (c *command) printSkeleton(out io.Writer) error {
 	b := &bytes.Buffer{}
 	t := c.action.In
 	if c.skeleton == "output" {
-		t = c.action.Out
+		t = c.action.FullOut()
 	}
 	skeletonOf(b, t, "")
 	b.WriteByte('\n')

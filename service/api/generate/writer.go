@@ -61,11 +61,11 @@ func (w *writer) actions() string {
 			fmt.Fprintf(b, "%sAbsentAction(%q),\n", w.outside(), name)
 			continue
 		}
-		out := name + "Output"
 		if slices.Contains(w.model.Filled, name) {
-			out = w.model.Operations.at[name].Output.Shape
+			fmt.Fprintf(b, "%sNewFilledAction[%sInput, %sOutput, %s](%q),\n", w.outside(), name, name, w.model.Operations.at[name].Output.Shape, name)
+			continue
 		}
-		fmt.Fprintf(b, "%sNewAction[%sInput, %s](%q),\n", w.outside(), name, out, name)
+		fmt.Fprintf(b, "%sNewAction[%sInput, %sOutput](%q),\n", w.outside(), name, name, name)
 	}
 	b.WriteString("},\n}\n")
 	return w.file("All actions, with what they take and give.", b)
@@ -101,7 +101,7 @@ func (w *writer) outputs() string {
 		}
 		if slices.Contains(w.model.Filled, name) {
 			w.own[out] = true
-			fmt.Fprintf(b, "\n// Deprecated: %s returns a [%s].", name, out)
+			fmt.Fprintf(b, "\n// %sOutput has entries without members. [%s] is the full output; see [WithFullOutputs].", name, out)
 		}
 		w.empty = slices.Contains(w.model.Empty, name)
 		w.structure(b, name+"Output", out)

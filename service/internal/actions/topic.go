@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -226,35 +227,47 @@ func setSubscriptionAttributes(_ context.Context, s *state.State, in *sns.SetSub
 	})
 }
 
+// visibleAddress hides the path and the query of a webhook from a read-only caller, because they often are its secret.
+func visibleAddress(ctx context.Context, e subscriber.Endpoint) string {
+	if !api.CallerOf(ctx).ReadOnly() || !strings.HasPrefix(e.Protocol, "http") {
+		return e.Address
+	}
+	host := ""
+	if at, err := url.Parse(e.Address); err == nil {
+		host = at.Host
+	}
+	return e.Protocol + "://" + host + "/****"
+}
+
 // renderSubscriptions returns the subscriptions of some topics.
-func renderSubscriptions(s *state.State, of ...*records.Topic) (list []sns.Subscription) {
+func renderSubscriptions(ctx context.Context, s *state.State, of ...*records.Topic) (list []sns.Subscription) {
 	for _, t := range of {
 		for _, one := range t.Subscriptions {
 			arn := s.TopicARN(t.Name)
-			list = append(list, sns.Subscription{SubscriptionArn: arn + ":" + one.ID, Owner: state.Account, Protocol: one.Protocol, Endpoint: one.Address, TopicArn: arn})
+			list = append(list, sns.Subscription{SubscriptionArn: arn + ":" + one.ID, Owner: state.Account, Protocol: one.Protocol, Endpoint: visibleAddress(ctx, one.Endpoint), TopicArn: arn})
 		}
 	}
 	return list
 }
 
-func listSubscriptions(_ context.Context, s *state.State, _ *sns.ListSubscriptionsInput) (*sns.ListSubscriptionsOutput, error) {
+func listSubscriptions(ctx context.Context, s *state.State, _ *sns.ListSubscriptionsInput) (*sns.ListSubscriptionsOutput, error) {
 	s = s.Pin()
-	return &sns.ListSubscriptionsOutput{Subscriptions: renderSubscriptions(s, s.Topics().All()...)}, nil
+	return &sns.ListSubscriptionsOutput{Subscriptions: renderSubscriptions(ctx, s, s.Topics().All()...)}, nil
 }
 
-func listSubscriptionsByTopic(_ context.Context, s *state.State, in *sns.ListSubscriptionsByTopicInput) (*sns.ListSubscriptionsByTopicOutput, error) {
+func listSubscriptionsByTopic(ctx context.Context, s *state.State, in *sns.ListSubscriptionsByTopicInput) (*sns.ListSubscriptionsByTopicOutput, error) {
 	s = s.Pin()
 	t := s.TopicOf(in.TopicArn)
 	if t == nil {
 		return nil, topicNotFound()
 	}
-	return &sns.ListSubscriptionsByTopicOutput{Subscriptions: renderSubscriptions(s, t)}, nil
+	return &sns.ListSubscriptionsByTopicOutput{Subscriptions: renderSubscriptions(ctx, s, t)}, nil
 }
 
-func getSubscriptionAttributes(_ context.Context, s *state.State, in *sns.GetSubscriptionAttributesInput) (*sns.GetSubscriptionAttributesOutput, error) {
+func getSubscriptionAttributes(ctx context.Context, s *state.State, in *sns.GetSubscriptionAttributesInput) (*sns.GetSubscriptionAttributesOutput, error) {
 	s = s.Pin()
 	for _, t := range s.Topics().All() {
-		for i, one := range renderSubscriptions(s, t) {
+		for i, one := range renderSubscriptions(ctx, s, t) {
 			if one.SubscriptionArn == in.SubscriptionArn {
 				return &sns.GetSubscriptionAttributesOutput{Attributes: map[string]string{
 					"SubscriptionArn": one.SubscriptionArn, "TopicArn": one.TopicArn, "Owner": state.Account, "Protocol": one.Protocol, "Endpoint": one.Endpoint,

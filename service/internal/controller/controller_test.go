@@ -24,7 +24,7 @@ func TestReleaseClearsObservations(t *testing.T) {
 // call performs an API action that must succeed.
 func call(t *testing.T, s *state.State, action string, in any) any {
 	t.Helper()
-	out, err := api.NewServer(actions.ElastiCache(s), api.Options{}).Call(t.Context(), "", action, in)
+	out, err := api.NewServer(actions.ElastiCache(s), api.Options{}).Call(api.WithFullOutputs(t.Context()), "", action, in)
 	if err != nil {
 		t.Fatalf("%s: %v", action, err)
 	}
