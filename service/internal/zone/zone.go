@@ -100,6 +100,7 @@ func (s *Server) respond(w dns.ResponseWriter, query *dns.Msg) {
 		size = dns.MaxMsgSize
 	}
 	reply.Truncate(size)
+	reply.Compress = true // Truncate turns it off for a reply that fits, but small replies are of no use for amplification
 	_ = w.WriteMsg(reply) // the client retries
 }
 

@@ -3,6 +3,7 @@
 package zone
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -68,4 +69,29 @@ func TestAnswers(t *testing.T) {
 	c.Public.Advertise = ""
 	s.Update("2", hosts, []*records.Cache{c})
 	check("shop.cache.example.", dns.TypeA, "NOERROR 127.10.0.1")
+}
+
+func TestRepliesAreSmall(t *testing.T) {
+	domain := strings.Repeat(strings.Repeat("d", 55)+".", 3) + "example"
+	s, err := Listen(fmt.Sprint("127.0.0.1:", harness.FreePort(t)), domain, func() bool { return true }, hclog.NewNullLogger())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	s.Update("", nil, nil)
+	conn, err := dns.Dial("udp", s.udp.LocalAddr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	conn.UDPSize = maxUDPSize
+	for _, kind := range []uint16{dns.TypeSOA, dns.TypeANY} {
+		query := new(dns.Msg).SetQuestion(domain+".", kind).SetEdns0(4096, false)
+		if err := errors.Join(conn.SetDeadline(time.Now().Add(time.Minute)), conn.WriteMsg(query)); err != nil {
+			t.Fatal(err)
+		}
+		if reply, err := conn.ReadMsgHeader(nil); err != nil || len(reply) > query.Len()+50 {
+			t.Errorf("%s: %d bytes for a query of %d, %v", dns.TypeToString[kind], len(reply), query.Len(), err)
+		}
+	}
 }
