@@ -79,7 +79,7 @@ func TestSecurityGroupRulesGovernAccess(t *testing.T) {
 		t.Helper()
 		var got []string
 		for _, peer := range []string{"10.1.0.1", "10.2.0.1", "10.3.0.1", "10.4.0.1", "fd00::1"} {
-			if s.NetworkRules().Admits(s.Groups().Rows["shop"], netip.MustParseAddr(peer)) {
+			if s.NetworkRules().Admitter(s.Groups().Rows["shop"])(netip.MustParseAddr(peer)) {
 				got = append(got, peer)
 			}
 		}

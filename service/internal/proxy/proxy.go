@@ -107,8 +107,10 @@ func (f *Proxy) arrange(p *plan, may records.NetworkRules) (done bool) {
 	f.local.CloseEndpoints(over)
 	done = true
 	for address, to := range p.to {
-		of := p.of[address]
-		admits := func(peer netip.Addr) bool { return of == nil || may.Admits(of, peer) }
+		admits := func(netip.Addr) bool { return true }
+		if of := p.of[address]; of != nil {
+			admits = may.Admitter(of)
+		}
 		if one := f.at[address]; one != nil {
 			one.retarget(to, admits)
 		} else if err := f.open(address, to, admits); err != nil {
@@ -141,7 +143,8 @@ func (f *Proxy) Close() {
 	}
 }
 
-// retarget changes the targets, and closes the connections to former ones.
+// retarget changes the targets and the network rules. It closes the connections to former targets, and those of clients
+// that are no longer admitted.
 func (o *listener) retarget(to []target, admits func(peer netip.Addr) bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -151,7 +154,7 @@ func (o *listener) retarget(to []target, admits func(peer netip.Addr) bool) {
 	}
 	o.to, o.admits = to, admits
 	for conn, at := range o.conns {
-		if at.host != "" && !slices.Contains(to, at) {
+		if at.host != "" && !slices.Contains(to, at) || !o.allowsLocked(conn.RemoteAddr()) {
 			conn.Close()
 		}
 	}
@@ -190,11 +193,14 @@ func (o *listener) accept() {
 
 // allows applies the cache's network rules, because the node does not see the client's address.
 func (o *listener) allows(peer net.Addr) bool {
-	at, err := netip.ParseAddrPort(peer.String())
 	o.mu.Lock()
-	admits := o.admits
-	o.mu.Unlock()
-	return err == nil && admits(at.Addr())
+	defer o.mu.Unlock()
+	return o.allowsLocked(peer)
+}
+
+func (o *listener) allowsLocked(peer net.Addr) bool {
+	at, is := peer.(*net.TCPAddr)
+	return is && o.admits(at.AddrPort().Addr())
 }
 
 // admit keeps the number of connections bounded.
@@ -271,7 +277,7 @@ func (o *listener) dial(at target, client string, moved <-chan struct{}) net.Con
 func (o *listener) choose(conn net.Conn) (at target, moved <-chan struct{}, is bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.closed {
+	if o.closed || !o.allowsLocked(conn.RemoteAddr()) { // the rules may have changed since it was accepted
 		return at, nil, false
 	}
 	o.conns[conn] = target{}

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/cachesrv/cachesrv/config"
 )
@@ -97,8 +98,12 @@ func (a NetworkRules) AllowFrom(c *Cache) string {
 	return strings.Join(slices.Compact(list), " ")
 }
 
-// Admits reports whether a peer may connect to a cache. The proxy uses it on behalf of the nodes.
-func (a NetworkRules) Admits(c *Cache, peer netip.Addr) bool {
-	list := config.Networks(a.AllowFrom(c))
-	return len(list) == 0 || slices.ContainsFunc(list, func(p netip.Prefix) bool { return p.Contains(peer.Unmap().WithZone("")) })
+// Admitter returns a function that reports whether a peer may connect to a cache. The proxy uses it on behalf of the
+// nodes.
+func (a NetworkRules) Admitter(c *Cache) func(peer netip.Addr) bool {
+	networks := sync.OnceValue(func() []netip.Prefix { return config.Networks(a.AllowFrom(c)) })
+	return func(peer netip.Addr) bool {
+		list := networks()
+		return len(list) == 0 || slices.ContainsFunc(list, func(p netip.Prefix) bool { return p.Contains(peer.Unmap().WithZone("")) })
+	}
 }

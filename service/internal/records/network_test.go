@@ -31,7 +31,7 @@ func TestAllowFrom(t *testing.T) {
 			t.Errorf("%v and %q: %q, want %q", c.SecurityGroups, c.SubnetGroup, got, test.want)
 		}
 		for peer, in := range map[string]bool{"192.0.2.7": true, "::ffff:127.10.0.3": true, "192.0.2.8": false} {
-			if want := in || test.want == ""; a.Admits(&c, netip.MustParseAddr(peer)) != want {
+			if want := in || test.want == ""; a.Admitter(&c)(netip.MustParseAddr(peer)) != want {
 				t.Errorf("%v and %q: %s is admitted: %v", c.SecurityGroups, c.SubnetGroup, peer, !want)
 			}
 		}
