@@ -26,6 +26,7 @@ const (
 	featureProducers
 	featureNack
 	featureValkey9
+	featureSearch // an FT.* command in a transaction
 	featureTimeSeries
 	featureJSON
 	featureVectorSets
@@ -38,7 +39,7 @@ const (
 	allFeatures = featureSketches<<1 - 1
 
 	// moduleFeatures depend on a module or a data type, which the handshake of Redis and Valkey does not reveal.
-	moduleFeatures = featureTimeSeries | featureJSON | featureVectorSets | featureArrays | featureBloom | featureRedisBloom | featureValkeyBloom | featureSketches
+	moduleFeatures = featureSearch | featureTimeSeries | featureJSON | featureVectorSets | featureArrays | featureBloom | featureRedisBloom | featureValkeyBloom | featureSketches
 )
 
 // needs names the oldest servers that have one feature.
@@ -58,6 +59,8 @@ func (f features) needs() string {
 		return "Redis 8.6 with repl-rdb-channel on"
 	case featureNack:
 		return "Redis 8.8 with repl-rdb-channel on"
+	case featureSearch:
+		return "a current cachesrv, because it is in a transaction"
 	case featureTimeSeries:
 		return "Redis with its timeseries module or a current cachesrv"
 	case featureJSON:

@@ -26,6 +26,7 @@ type streamFilter struct {
 	head       shortWord // the start of a RESTORE payload, whose end is in word
 	options    bool      // the word may be an option of XADD, XTRIM or BF.INSERT
 	operand    bool      // it is the value of one
+	inMulti    bool      // the command is part of a transaction
 }
 
 // shortWord is the start of a word, in upper case unless it is binary.
@@ -112,7 +113,7 @@ func (s *streamFilter) needed() features {
 	switch s.index {
 	case 0:
 		s.name, s.options, s.operand = s.word, string(word) == "XADD" || string(word) == "XTRIM" || string(word) == "BF.INSERT", false
-		return CommandFeature(word)
+		return CommandFeature(word) | s.transactionFeature(word)
 	case 1: // the key
 		return 0
 	}
@@ -131,6 +132,18 @@ func (s *streamFilter) bloomOption(word []byte) features {
 	case "ITEMS":
 		s.options = false
 		return featureRedisBloom
+	}
+	return 0
+}
+
+// transactionFeature follows MULTI and EXEC. A replica may skip an FT.* command, which changes no keys, but an unknown
+// command in a transaction makes it discard the other writes too.
+func (s *streamFilter) transactionFeature(name []byte) features {
+	switch {
+	case string(name) == "MULTI" || string(name) == "EXEC":
+		s.inMulti = string(name) == "MULTI"
+	case s.inMulti && bytes.HasPrefix(name, []byte("FT.")):
+		return featureSearch
 	}
 	return 0
 }

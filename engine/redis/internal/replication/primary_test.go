@@ -68,6 +68,17 @@ func TestStreamFilterFindsWhatAReplicaLacks(t *testing.T) {
 	}
 }
 
+func TestIndexChangesAreFilteredOnlyInTransactions(t *testing.T) {
+	var s streamFilter
+	create := request("FT._CREATEIFNX", "i", "SCHEMA", "a", "TAG")
+	if got := s.scan([]byte(request("MULTI") + request("DEL", "k") + request("EXEC") + create)); got != 0 {
+		t.Errorf("outside of a transaction: %b", got)
+	}
+	if got := s.scan([]byte(request("multi") + create)); got != featureSearch {
+		t.Errorf("in a transaction: %b", got)
+	}
+}
+
 // FuzzStreamFilter checks that the result does not depend on where the stream is cut.
 func FuzzStreamFilter(f *testing.F) {
 	f.Add([]byte(request("XADD", "k", "IDMP", "p", "m")+request("RESTORE", "k", "0", "0123456789abc")), uint(7))
