@@ -67,3 +67,13 @@ func (c *client) KeyRights(write bool) (user string, allowed func(key string) bo
 		return reason == acl.Allowed
 	}
 }
+
+// MayConfigure implements ft.Client.
+func (c *client) MayConfigure() bool {
+	config := c.e.table.Find([]byte("config"))
+	if config == nil { // renamed or removed by rename-command
+		return false
+	}
+	reason, _ := c.judge(c.public.user.Load().User(), config.Sub([]byte("set")))
+	return reason == acl.Allowed
+}

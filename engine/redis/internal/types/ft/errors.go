@@ -21,6 +21,7 @@ var (
 
 	errOtherDatabase error = command.ReplyError("ERR indexes belong to database 0")
 	errNoPermission  error = command.ReplyError("NOPERM No permissions to delete a key of the index")
+	errNoConfig      error = command.ReplyError("NOPERM FT.CONFIG SET needs the permission to run CONFIG SET")
 	errRebuilding    error = command.ReplyError("LOADING the index is being rebuilt")
 	errCursorMemory  error = command.ReplyError("OOM the rows of the cursor do not fit in maxmemory")
 	errLockedKey     error = command.ReplyError("BUSY a key of the result is locked by a script")

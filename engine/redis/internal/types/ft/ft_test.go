@@ -308,7 +308,9 @@ func TestKeyPermissions(t *testing.T) {
 		FT.DROPINDEX shop DD => -NOPERM …
 		EXISTS p:1 p:3 => 2
 		ACL SETUSER u resetkeys ~p:3
-		FT.TAGVALS shop kind => [garden]`)
+		FT.TAGVALS shop kind => [garden]
+		ACL SETUSER u -config
+		FT.CONFIG SET TIMEOUT 1 => -NOPERM …`)
 }
 
 func TestIndexMemoryIsLimited(t *testing.T) {

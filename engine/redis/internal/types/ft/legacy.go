@@ -46,6 +46,9 @@ var configNames = [][2]string{{"TIMEOUT", "search-timeout"}, {"ON_TIMEOUT", "sea
 func cmdCONFIG(r *request) error {
 	option, settings := upper(string(r.Args[2])), r.Server.Settings
 	if command.EqualFold(r.Args[1], "set") && len(r.Args) == 4 {
+		if !r.client().MayConfigure() {
+			return errNoConfig
+		}
 		for _, name := range configNames {
 			if name[0] != option {
 				continue
