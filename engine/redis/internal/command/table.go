@@ -173,7 +173,10 @@ func (t *Table) Find(name []byte) *Row {
 
 // Recorded finds the row of a command from the append-only file or a primary. These use the original name, whatever rename-command says. The error tells why it cannot be replayed.
 func (t *Table) Recorded(words [][]byte) (*Row, error) {
-	cmd := t.Find(words[0])
+	cmd := t.private(words)
+	if cmd == nil {
+		cmd = t.Find(words[0])
+	}
 	if cmd == nil && t.own != nil {
 		cmd = t.own[strings.ToLower(string(words[0]))]
 	}
