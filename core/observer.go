@@ -18,7 +18,7 @@ import (
 // Observes, BeforeChange and AfterChange run under the lock of the key's shard, concurrently for different shards.
 // Flushed and Swapped run while the store is held exclusively. A callback may read the item it is given, call Store
 // methods that take no lock, such as Len, and take a mutex of its own if no holder of that mutex enters the store or
-// locks a shard. It must not block, use another key, or write to the store; such work has to be queued. Names and
+// locks a shard. It must not block, use another key, or write to the store; such work has to be queued (see Change.Record). Names and
 // items are valid only during the call.
 //
 // Database numbers from Store.Databases on are staging databases (see Store.Beside), which clients cannot see. They
@@ -54,6 +54,13 @@ type Change struct {
 	// own, whose AfterChange follows this one.
 	FromDB int
 	From   Key
+
+	Existed   bool // the key existed before the change
+	Overwrite bool // it was made with Tx.Overwriting set
+	Moved     bool // the value has gone to another key
+	Replayed  bool // it was made, or for an expiry found, by a Tx that replays a journal
+
+	tx *Tx // that makes it; nil if the store removes the key
 
 	// View is a read-only Tx for opening the item as a collection. Nothing is expired for it, and it has no clock.
 	View *Tx
@@ -94,7 +101,8 @@ const (
 	FromStart ObserveFrom = true
 )
 
-// observerList is the store's observers. It is immutable, and replaced while the store is held exclusively.
+// observerList is the store's observers. It is immutable, and replaced while the store is held exclusively, or by
+// JoinObserver.
 type observerList struct {
 	all  []Observer
 	view *Tx // Change.View; shared by all goroutines, so never written
@@ -121,7 +129,7 @@ func (t *Tx) AddObserver(o Observer, from ObserveFrom) {
 	t.Exclusive(func() {
 		t.EndChanges()
 		list := &observerList{view: &Tx{s: t.s, all: true}}
-		if old := t.s.observerList; old != nil {
+		if old := t.s.observerList.Load(); old != nil {
 			list.all = slices.Clone(old.all)
 		}
 		if slices.Contains(list.all, o) {
@@ -131,7 +139,7 @@ func (t *Tx) AddObserver(o Observer, from ObserveFrom) {
 		if from == FromStart {
 			t.s.reportExisting(o, list.view)
 		}
-		t.s.observerList = list
+		t.s.observerList.Store(list)
 	})
 }
 
@@ -139,13 +147,13 @@ func (t *Tx) AddObserver(o Observer, from ObserveFrom) {
 func (t *Tx) RemoveObserver(o Observer) {
 	t.Exclusive(func() {
 		t.EndChanges()
-		old := t.s.observerList
+		old := t.s.observerList.Load()
 		if old == nil {
 			return
 		}
-		t.s.observerList = nil
+		t.s.observerList.Store(nil)
 		if rest := slices.DeleteFunc(slices.Clone(old.all), func(x Observer) bool { return x == o }); len(rest) > 0 {
-			t.s.observerList = &observerList{all: rest, view: old.view}
+			t.s.observerList.Store(&observerList{all: rest, view: old.view})
 		}
 	})
 }
@@ -174,7 +182,7 @@ func (s *Store) reportExisting(o Observer, view *Tx) {
 // beforeChange must precede every modification of a key; it is the key's current item. Without observers it is one
 // inlined branch (BenchmarkObservers).
 func (t *Tx) beforeChange(db int, k Key, it Item, effect Effect) {
-	if t.s.observerList != nil {
+	if t.s.observerList.Load() != nil {
 		t.openChange(db, k, it, effect)
 	}
 }
@@ -182,13 +190,14 @@ func (t *Tx) beforeChange(db int, k Key, it Item, effect Effect) {
 // openChange calls BeforeChange, unless the key has an open change already. AfterChange has to wait for EndChanges,
 // because callers write to the bytes that Resize, Patch and Edit return.
 func (t *Tx) openChange(db int, k Key, it Item, effect Effect) {
-	list := t.s.observerList
+	list := t.s.observerList.Load()
 	if t == list.view {
 		panic("core: an observer writes to the store")
 	}
 	c := t.changes.find(db, k)
 	if c != nil {
 		c.Effect |= effect
+		c.Overwrite = c.Overwrite || t.Overwriting
 		return
 	}
 	for _, o := range list.all {
@@ -196,7 +205,8 @@ func (t *Tx) openChange(db int, k Key, it Item, effect Effect) {
 			continue
 		}
 		if c == nil {
-			c = t.changes.add(Change{DB: db, Key: k, Cause: t.Cause, Effect: effect, View: list.view})
+			c = t.changes.add(Change{DB: db, Key: k, Cause: t.Cause, Effect: effect, View: list.view,
+				Existed: it.Ok(), Overwrite: t.Overwriting, Replayed: t.replays, tx: t})
 		}
 		o.BeforeChange(c.Change, t.s.observedBy(o, it))
 	}
@@ -204,7 +214,7 @@ func (t *Tx) openChange(db int, k Key, it Item, effect Effect) {
 
 // beforeMove is beforeChange for the source of a Move, after the target has been written.
 func (t *Tx) beforeMove(db int, k Key, it Item, toDB int, to Key) {
-	if t.s.observerList == nil {
+	if t.s.observerList.Load() == nil {
 		return
 	}
 	if c := t.changes.find(toDB, to); c != nil {
@@ -213,6 +223,9 @@ func (t *Tx) beforeMove(db int, k Key, it Item, toDB int, to Key) {
 	}
 	t.closeChangeOf(db, k) // an earlier change of the source would end before the target's
 	t.openChange(db, k, it, Replaced)
+	if c := t.changes.find(db, k); c != nil {
+		c.Moved = true
+	}
 }
 
 // EndChanges calls AfterChange for the keys that this Tx has modified. Unlock and the end of Exclusive do so too; a
@@ -243,7 +256,7 @@ func (t *Tx) closeChange(c *openChange) {
 	}
 	c.closed = true
 	_, it := t.s.lookup(c.DB, c.Key)
-	for _, o := range t.s.observerList.all {
+	for _, o := range t.s.observerList.Load().all {
 		if o.Observes(c.DB, c.Key.Name) {
 			o.AfterChange(c.Change, t.s.observedBy(o, it))
 		}
@@ -254,18 +267,19 @@ func (t *Tx) closeChange(c *openChange) {
 func (t *Tx) unlockChanged() {
 	defer t.Unlock()
 	t.closeChanges()
+	t.recordAttached()
 }
 
 // reportRemoval reports an item that is about to be removed by expiry or eviction. The store has observers.
-func (s *Store) reportRemoval(db int, it Item, why RemoveReason) {
-	c := Change{DB: db, Key: s.Key(it.Name()), Cause: CauseExpiry, Effect: Replaced, View: s.observerList.view}
+func (s *Store) reportRemoval(db int, it Item, why RemoveReason, replayed bool) {
+	c := Change{Existed: true, Replayed: replayed, DB: db, Key: s.Key(it.Name()), Cause: CauseExpiry, Effect: Replaced, View: s.observerList.Load().view}
 	if why == Evicted {
 		c.Cause = CauseEviction
 	}
 	if s.alone != nil { // only a Tx that holds the store exclusively evicts while it has open changes
 		s.alone.closeChangeOf(db, c.Key)
 	}
-	for _, o := range s.observerList.all {
+	for _, o := range s.observerList.Load().all {
 		if o.Observes(db, c.Key.Name) {
 			o.BeforeChange(c, s.observedBy(o, it))
 			o.AfterChange(c, Item{})
@@ -274,16 +288,16 @@ func (s *Store) reportRemoval(db int, it Item, why RemoveReason) {
 }
 
 func (s *Store) reportFlush(db int, slots *Slots) {
-	if s.observerList != nil {
-		for _, o := range s.observerList.all {
+	if s.observerList.Load() != nil {
+		for _, o := range s.observerList.Load().all {
 			o.Flushed(db, slots)
 		}
 	}
 }
 
 func (s *Store) reportSwap(a, b int) {
-	if s.observerList != nil && a != b {
-		for _, o := range s.observerList.all {
+	if s.observerList.Load() != nil && a != b {
+		for _, o := range s.observerList.Load().all {
 			o.Swapped(a, b)
 		}
 	}

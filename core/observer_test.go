@@ -128,7 +128,7 @@ func TestObserversAreAddedAndRemoved(t *testing.T) {
 	all.expect(t, "before 0/b=none", "after 0/b=1 write 0001", "before 0/b=1", "after 0/b=2 write 0001")
 	some.expect(t, "before 0/b=1", "after 0/b=2 write 0001")
 	w.tx.Outside(func() { w.s.RemoveObserver(some) })
-	if w.s.observerList != nil {
+	if w.s.observerList.Load() != nil {
 		t.Error("the store still pays for observers")
 	}
 }

@@ -66,6 +66,7 @@ func (s *Store) fireOwed(sh *shard, of *timers, db int, now int64, budget *int) 
 		t := &Tx{s: s, in: true, one: sh, now: now, due: now, Cause: CauseExpiry}
 		s.parts.Expire(t, db, s.Key(append([]byte(nil), it.Name()...)), it)
 		t.EndChanges()
+		t.recordAttached()
 		return removed
 	}
 	if of.owed = of.owed[:last]; last == 0 {

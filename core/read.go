@@ -81,7 +81,7 @@ func (t *Tx) removeDue(ks *keyspace, db int, p *table.Probe, it Item) {
 	if len(t.changes.open) > 0 { // this Tx may have given it a TTL in the past
 		t.closeChangeOf(db, t.s.Key(it.Name()))
 	}
-	t.s.gone(ks, db, p, it, Expired)
+	t.s.goneFor(t.replays, ks, db, p, it, Expired)
 	t.s.counts.expired.Add(1)
 }
 
@@ -90,7 +90,7 @@ func (t *Tx) removeDue(ks *keyspace, db int, p *table.Probe, it Item) {
 func (t *Tx) dueForReader(db int, k Key, p *table.Probe, it Item) {
 	switch ks := t.s.space(db, k); {
 	case t.s.holdsExpiry():
-	case !t.s.askFor(ks, p.Index()):
+	case t.s.attaching.Load() || !t.s.askFor(ks, p.Index()):
 		t.removeDue(ks, db, p, it)
 	case t.s.journal != nil:
 		t.s.removed(db, it.Name(), Expired)

@@ -178,11 +178,17 @@ func (s *Store) tableChanged(ks *keyspace, n int) {
 
 // gone removes an item because of the store itself, and tells the journal and the listener.
 func (s *Store) gone(ks *keyspace, db int, p *table.Probe, it Item, why RemoveReason) {
+	s.goneFor(false, ks, db, p, it, why)
+}
+
+// goneFor is gone for a Tx, which may be replaying a journal.
+func (s *Store) goneFor(replays bool, ks *keyspace, db int, p *table.Probe, it Item, why RemoveReason) {
+	if s.observerList.Load() != nil {
+		ks.changing(p.Index()) // a snapshot gets the key while observers still have their state of it
+		s.reportRemoval(db, it, why, replays)
+	}
 	if s.journal != nil {
 		s.removed(db, it.Name(), why)
-	}
-	if s.observerList != nil {
-		s.reportRemoval(db, it, why)
 	}
 	if s.listener != nil {
 		shown := it

@@ -32,7 +32,8 @@ type Store struct {
 	databases int // that can be seen
 	catalog
 
-	observerList *observerList // nil without observers; as journal
+	observerList atomic.Pointer[observerList] // nil without observers
+	attaching    atomic.Bool                  // ExpectAttachments
 
 	journal  Journal     // read under the gate, changed exclusively
 	observed atomic.Bool // some shard has observers

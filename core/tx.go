@@ -27,6 +27,10 @@ type Tx struct {
 	// Cause is reported to observers with the changes of this Tx. The caller sets it.
 	Cause Cause
 
+	// Overwriting reports to observers that values are replaced by unrelated ones, which Put alone does not imply. The
+	// caller sets it.
+	Overwriting bool
+
 	s     *Store
 	in    bool          // between Enter and Leave
 	token *xsync.RToken // of the shared side; may be nil while in
@@ -55,7 +59,8 @@ type Tx struct {
 	replays  bool  // Replay
 	logged   int64 // RecordedAt
 
-	changes openChanges // for observers
+	changes  openChanges // for observers
+	attached []Record    // by observers, and not in the journal yet
 
 	access   ValueAccess
 	fetch    *Fetch
@@ -112,6 +117,7 @@ func (t *Tx) Exclusive(f func()) {
 		t.s.waiters.end()
 		t.Enter()
 	}()
+	defer t.recordAttached()
 	defer t.EndChanges()
 	t.Tick()
 	f()
@@ -316,6 +322,7 @@ func (t *Tx) Unlock() {
 func (t *Tx) Abandon() {
 	t.ready, t.served, t.serving = nil, 0, nil
 	t.group.drop()
+	t.attached = nil
 	t.access, t.fetch, t.prepared = Resident, nil, nil
 	t.Unlock()
 	if t.in {

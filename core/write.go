@@ -83,6 +83,7 @@ func (t *Tx) replace(db int, p *table.Probe, it Item, k Key, v *Value, sh shape)
 	}
 	old := it.Type()
 	if _, err := t.rewrite(db, p, it, k, v, sh); err != nil {
+		t.keptValue(db, k)
 		return err
 	}
 	if root != nil {
