@@ -156,6 +156,11 @@ tasks:
     deps: [build]
     cmds: ["CACHESRV_KILLS=1000 CACHESRV_BIN={{.BIN}} go test -count=1 -v -timeout 90m -run 'TestF1Kill$|TestF1KillEncrypted|TestF16Storm' ./e2e/faults"]
 
+  campaign:events:
+    desc: Expire 1,000,000 keys in a sync group whose primary is killed five times, and find each in the event stream exactly once
+    deps: [build]
+    cmds: ['CACHESRV_EXPIRIES=1000000 CACHESRV_FAILOVERS=5 CACHESRV_BIN={{.BIN}} go test -tags=campaign -count=1 -v -timeout 30m -run TestEventsExactlyOnce ./e2e/group']
+
   campaign:replication:
     desc: Cut the replication link 1,000 times (every 200 ms, at 30,000 writes per second), switch roles 1,000 times, kill servers 100 times during full syncs and streaming, and time Sentinel failovers
     deps: [build]

@@ -83,7 +83,7 @@ func (x *call) putBinary(seconds int64) (version uint64, ok bool) {
 		return version, true
 	}
 	v := core.Value{Bytes: x.body, ExpireAt: at, Flags: x.flags, CAS: version}
-	err := x.tx.Put(0, x.key, v)
+	err := x.overwrite(v)
 	if err == nil {
 		x.countStored(&v)
 		if x.tx.Journalling() {

@@ -78,7 +78,7 @@ func (x *call) metaPut(at int64, marks core.Type) string {
 		marks |= markBinary
 	}
 	v := core.Value{Bytes: x.body, ExpireAt: at, Flags: x.flags, CAS: version, Type: marks}
-	if err := x.tx.Put(0, x.key, v); err != nil {
+	if err := x.overwrite(v); err != nil {
 		return x.refused(err)
 	}
 	x.countStored(&v)

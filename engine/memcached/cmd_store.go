@@ -106,7 +106,7 @@ func (x *call) put() string {
 		return replyStored
 	}
 	v := core.Value{Bytes: x.body, ExpireAt: at, Flags: x.flags}
-	if err := x.tx.Put(0, x.key, v); err != nil {
+	if err := x.overwrite(v); err != nil {
 		return x.refused(err)
 	}
 	x.countStored(&v)

@@ -33,6 +33,7 @@ type Engine struct {
 	trackOn     atomic.Bool  // stats sizes
 	prefixes    prefixes     // stats detail
 	flusher     flusher
+	invalidator invalidator
 	watch       watchers
 	cluster     cluster
 	auth        *auth
@@ -77,6 +78,7 @@ func New(store *core.Store, conf *config.Settings, log hclog.Logger) (*Engine, e
 	e.prefixes.delimiter = e.set.delimiter
 	e.prefixes.on.Store(e.set.detail)
 	e.flusher.e = e
+	e.invalidator.init(e)
 	e.watch.init(int(conf.Int("watcher-buffer")), log)
 	store.SetListener(e)
 	e.insight = insight.New(store, e.lookups)
@@ -129,6 +131,7 @@ func (e *Engine) SetCertificates(certs engine.Certificates) { e.certs.Store(&cer
 // Close ends what follows this server or another one, a timed flush that is still pending, the log of events, and the look at the keys.
 func (e *Engine) Close() {
 	e.insight.Close()
+	e.invalidator.worker.Close()
 	e.group.end()
 	e.replica.Load().close()
 	e.replicas.close()

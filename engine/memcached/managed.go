@@ -15,7 +15,7 @@ const replyManaged = "CLIENT_ERROR this command is not allowed on a managed cach
 // managedCommands is an allow list, so that a new command is refused until it is added. The service owns the memory
 // limit, the process and the group. config set and config delete are refused by cluster-changes.
 var managedCommands = strings.Fields(`get bget gets gat gats set add replace append prepend cas incr decr delete touch mg ms md ma mn me
-	flush_all version verbosity quit stats config watch slabs lru lru_crawler extstore`)
+	flush_all version verbosity quit stats config watch slabs lru lru_crawler extstore tag invalidate invalidate_prefix`)
 
 // isManaged reports whether the settings are those of a node of the service.
 func isManaged(s *config.Settings) bool {

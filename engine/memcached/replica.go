@@ -273,6 +273,7 @@ func (r *replica) fullSync(ctx context.Context, conn *psync.Conn, history lineag
 			return err
 		}
 	}
+	r.e.invalidator.prefixes.Clear() // the primary sends its own
 	sameID := r.position().ID == history[0].ID
 	r.staleItems = r.e.store.Len(0) > 0
 	defer func() { r.staleItems = false }()
@@ -425,6 +426,9 @@ func (r *replica) applyRecord(words [][]byte) error {
 	if string(words[0]) == string(wordReplconf) {
 		r.ackRequested = true
 		return nil
+	}
+	if known, err := r.e.invalidator.apply(tx, words); known {
+		return err
 	}
 	x.key = r.e.store.Key(words[1])
 	word, rest := string(words[0]), words[2:]

@@ -17,6 +17,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/changelog"
+	"github.com/cachesrv/cachesrv/engine/internal/invalidation"
 )
 
 // replicas manages this server's replicas, with one goroutine for each. The change log is the store's journal only
@@ -266,6 +267,9 @@ var errReplicaTooSlow = errors.New("the replica cannot keep up with the write ra
 // syncBuffer collects the items of a full sync. A client that modifies an unsent item adds it first, and must not wait
 // for the network.
 type syncBuffer struct {
+	store *core.Store
+	tags  invalidation.View // as of the start of the snapshot
+
 	most int64
 
 	mu   sync.Mutex // guards the fields below
@@ -280,6 +284,9 @@ func (c *syncBuffer) add(_ int, it core.Item) error {
 		return errReplicaTooSlow
 	}
 	c.out = changelog.AppendCommand(c.out, c.item.of(it))
+	if c.tags != nil {
+		c.out = appendTags(c.out, it.Name(), c.tags.Of(0, c.store.Key(it.Name())))
+	}
 	return nil
 }
 
@@ -295,12 +302,13 @@ func (c *syncBuffer) take() []byte {
 func (r *replicas) fullSync(conn *engine.Conn, wake func()) (reader *changelog.Reader, err error) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	defer cancel(nil)
-	c := &syncBuffer{most: maxLagFactor * r.backlog()}
+	c := &syncBuffer{store: r.e.store, most: maxLagFactor * r.backlog()}
 	var from uint64
 	snapshot, err := r.e.store.Snapshot(func() {
 		r.log.Reselect()
 		reader, from = r.log.FollowNew(changelog.Replica, wake), r.log.End()
 		c.out = changelog.AppendCommand(c.out, [][]byte{wordFlush, strconv.AppendInt(nil, r.e.flusher.moment(), 10)})
+		c.out, c.tags = r.e.invalidator.appendPrefixes(c.out), r.e.invalidator.tags.View()
 	}, c.add)
 	if err != nil {
 		return nil, err

@@ -11,7 +11,7 @@ import (
 
 // families is every command, by the file it is in.
 var families = [][]command{retrievalCommands, storageCommands, itemCommands, metaGetCommands, metaSetCommands, metaItemCommands,
-	serverCommands, tuningCommands, statsCommands, authCommands, configCommands, groupCommands}
+	serverCommands, tuningCommands, statsCommands, authCommands, configCommands, groupCommands, invalidationCommands}
 
 // tableSize is the number of slots of a table; a power of two, some four per command so that a multiplier without
 // collisions is found at once.

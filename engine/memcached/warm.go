@@ -11,12 +11,12 @@ func (e *Engine) Memo() (memo []byte, keep bool) {
 	if t := e.cluster.kept(); t != nil {
 		memo = append(binary.LittleEndian.AppendUint32(memo, t.flags), t.data...)
 	}
-	return e.group.appendPosition(memo), true
+	return e.invalidator.appendMemo(e.group.appendPosition(memo)), true
 }
 
 // recall goes on with it. A moment that passed while the server was down has its effect before the first request.
 func (e *Engine) recall(memo []byte) {
-	if memo = e.group.recallPosition(memo); len(memo) < 8 {
+	if memo = e.group.recallPosition(e.invalidator.recall(memo)); len(memo) < 8 {
 		return
 	}
 	at := int64(binary.LittleEndian.Uint64(memo))

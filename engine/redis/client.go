@@ -68,6 +68,8 @@ type client struct {
 	scripted bool // an agent that acts for a script
 
 	overdrawn bool // the current write was admitted though no room could be made for it
+	bundled   bool // the journal has got a MULTI for the current command and what observers attach to it
+	writesKey bool // inside WriteKey
 }
 
 // init makes c a client of the engine.
@@ -168,7 +170,7 @@ func (c *client) settle() {
 
 // TellAtOnce hands the journal several commands that stand for this one and must not be torn apart.
 func (c *client) TellAtOnce(list [][][]byte) {
-	alone := len(list) > 1 && c.script == nil && (c.multi == nil || !c.multi.Running) // else they are a part of something whole
+	alone := len(list) > 1 && c.script == nil && (c.multi == nil || !c.multi.Running) && !c.bundles() // else they are a part of something whole
 	if alone {
 		c.Tx.BeginGroup()
 		c.Tx.Record(c.DB, wordMULTI)

@@ -3,13 +3,17 @@
 package redis
 
 import (
+	"slices"
+
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/insight"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/keyevents"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/tags"
 )
 
 func cachesrvCommands() []*command.Row {
-	return []*command.Row{{Name: "cachesrv", Arity: -2, Group: "server", Since: "7.2.0", Cost: "Depends on the subcommand.", Sum: "Commands specific to cachesrv.", Subs: []*command.Row{
+	return []*command.Row{{Name: "cachesrv", Arity: -2, Group: "server", Since: "7.2.0", Cost: "Depends on the subcommand.", Sum: "Commands specific to cachesrv.", Subs: slices.Concat(tags.Subcommands(), keyevents.Subcommands(), []*command.Row{
 		{Name: "top", Arity: -2, Flags: command.Admin | command.NoScript | command.NoMulti | command.Loading | command.Stale, Run: server(cmdCACHESRVTOP), Since: "7.2.0",
 			Syntax: `[section:<PREFIXES | BIGKEYS | HOTKEYS | TYPES>] ["COUNT" count:int]`, Cost: "O(N) with up to 16,384 keys, else O(1)",
 			Tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
@@ -18,7 +22,7 @@ func cachesrvCommands() []*command.Row {
 			Tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
 			Sum:  "Estimates the hit rate with half and double the memory, and with other policies."},
 		{Name: "help", Arity: 2, Flags: command.Loading | command.Stale | command.Free, Since: "7.2.0", Cost: "O(1)", Sum: "Lists the subcommands.", Run: server(cmdCACHESRVHELP)},
-	}}}
+	})}}
 }
 
 // keyNames returns the names that key reports use.
@@ -86,6 +90,12 @@ func cmdCACHESRVADVISE(c *client) error {
 func cmdCACHESRVHELP(c *client) error {
 	c.Help(
 		"ADVISE", "    Estimate the hit rate with half and double the memory, and with other policies.",
+		"EVENTS SET <stream> [PREFIX <prefix>] [ON <event> ...] [WITHVALUE] [MAXLEN <length>] | DEL <stream> | LIST",
+		"    Append the events expired, evicted and deleted to a stream.",
+		"INVALIDATE <tag> [<tag> ...]", "    Delete the keys that have one of the tags.",
+		"INVALIDATE-PREFIX <prefix>", "    Delete the keys with the prefix in the background.",
+		"TAG <key> <tag> [<tag> ...]", "    Add tags to a key.",
+		"TAGS <key>", "    List the tags of a key.",
 		"TOP [PREFIXES|BIGKEYS|HOTKEYS|TYPES] [COUNT <count>]", "    Report memory use and hot keys, <count> lines per section (default: 10). A line with # describes",
 		"    the section's source data. In other lines the name comes last and extends to the end of the line.")
 	return nil

@@ -399,6 +399,7 @@ func (c *client) findKeys(cmd *command.Row) {
 func (c *client) perform(cmd *command.Row) error {
 	c.Dirty = 0
 	c.Tx.NoTouch = c.noTouch && cmd.Flags&command.Touches == 0
+	c.Tx.Overwriting = false
 	err := cmd.Run(&c.Context)
 	c.Tx.EndChanges()
 	c.DropPending()
@@ -419,6 +420,9 @@ func (c *client) perform(cmd *command.Row) error {
 			c.Journal(c.Replaced)
 		}
 	}
+	if c.bundled || c.Tx.HasAttached() {
+		c.endBundle()
+	}
 	c.Replaced, c.Told = nil, false
 	return err
 }
@@ -436,6 +440,9 @@ func (c *client) Journal(words [][]byte) {
 	if c.multi != nil && c.multi.Running && !c.multi.recorded {
 		c.multi.recorded = true
 		c.Tx.Record(c.DB, wordMULTI)
+	}
+	if c.Tx.MayAttach() {
+		c.bundles()
 	}
 	c.Tx.Record(c.DB, words)
 }

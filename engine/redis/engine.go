@@ -129,6 +129,7 @@ func newEngine(store *core.Store, settings *config.Settings, log hclog.Logger, f
 		tierRows(e.table.All)
 	}
 	e.shared.Init(store, settings, log, e.table)
+	e.shared.Background = host{e}
 	e.scripts = newScripting(e)
 	e.shared.Engine = host{e}
 	e.snapshots.Init(host{e}, &e.shared, &e.data, &e.scripts.functions)

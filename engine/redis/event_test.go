@@ -199,6 +199,8 @@ var quietChanges = map[string]string{
 	"pfdebug": "the same set in another form", "restore": "needs a payload: its own test", "restore-asking": "as restore", "bf.load": "as restore",
 	"migrate": "needs another server", "cluster|flushslot": "needs a cluster: its own test", "eval": "its commands tell", "evalsha": "its commands tell", "fcall": "its commands tell",
 	"function|delete": "no data", "function|flush": "no data", "function|load": "no data", "function|restore": "no data",
+	"cachesrv|tag": "metadata", "cachesrv|tags-dropped": "metadata", "cachesrv|invalidate": "no keys", "cachesrv|invalidate-prefix": "no keys",
+	"cachesrv|prefix-done": "no keys", "cachesrv|events": "no keys", "cachesrv|event-added": "only replayed", "cachesrv|event-done": "no keys",
 	"ft.create": "no keys", "ft._createifnx": "no keys", "ft.alter": "no keys", "ft._alterifnx": "no keys", "ft.aliasadd": "no keys",
 	"ft._aliasaddifnx": "no keys", "ft.aliasupdate": "no keys", "ft.aliasdel": "no keys", "ft._aliasdelifx": "no keys",
 }

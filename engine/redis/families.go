@@ -9,8 +9,10 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/introspect"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/keyevents"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/migrate"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/tags"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/arrays"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/bitmaps"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/bloom"
@@ -56,6 +58,8 @@ func families() []command.Family {
 		arrays.Family(),
 		vsets.Family(),
 		timeseries.Family(),
+		tags.Family(),
+		keyevents.Family(),
 		ft.Family(),
 	}
 }

@@ -53,14 +53,16 @@ func (c *client) Reach(keys []core.Key, writes bool) (kept bool, err error) {
 func (c *client) RunAlone(f func()) error { return c.alone(f) }
 
 // MayRead implements command.Host.
-func (c *client) MayRead(name []byte) bool {
+func (c *client) MayRead(name []byte) bool { return c.mayAccess(name, acl.Read) }
+
+func (c *client) mayAccess(name []byte, access acl.Access) bool {
 	u := c.public.user.Load().User()
 	if u.Free {
 		return true
 	}
 	r := c.claim(u, c.Cmd, c.Args, nil, nil)
 	r.Args = append(slices.Clip(c.Args), name)
-	r.Keys = append(r.Keys, acl.Key{Arg: len(c.Args), Access: acl.Read})
+	r.Keys = append(r.Keys, acl.Key{Arg: len(c.Args), Access: access})
 	reason, _ := u.Check(&r)
 	return reason == acl.Allowed
 }

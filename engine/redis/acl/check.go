@@ -2,7 +2,10 @@
 
 package acl
 
-import "slices"
+import (
+	"bytes"
+	"slices"
+)
 
 // Key is one key of a request, or one channel.
 type Key struct {
@@ -108,6 +111,17 @@ func (u *User) CheckAnywhere(r *Request, access Access) bool {
 	return u.Free || slices.ContainsFunc(u.selectors, func(s *selector) bool {
 		why, _ := s.check(r)
 		return why == Allowed && s.allKeys(access)
+	})
+}
+
+// CheckPrefix is CheckAnywhere for every key with a prefix. It recognizes patterns that are literal up to a final "*".
+func (u *User) CheckPrefix(r *Request, prefix []byte, access Access) bool {
+	return u.Free || slices.ContainsFunc(u.selectors, func(s *selector) bool {
+		why, _ := s.check(r)
+		return why == Allowed && (s.allKeys(access) || slices.ContainsFunc(s.keys, func(p pattern) bool {
+			literal, open := bytes.CutSuffix(p.text, []byte("*"))
+			return open && p.access&access == access && !bytes.ContainsAny(literal, `*?[\`) && bytes.HasPrefix(prefix, literal)
+		}))
 	})
 }
 

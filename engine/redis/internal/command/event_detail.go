@@ -18,8 +18,10 @@ type pendingEvent struct {
 	fields   [][]byte  // the changed hash fields; they alias the request
 }
 
-// Overwriting is called before a key's whole value is replaced. The key's next event then comes with "overwritten".
+// Overwriting is called before a key's whole value is replaced. The key's next event then comes with "overwritten",
+// and the key loses its tags.
 func (c *Context) Overwriting(db int, k core.Key) {
+	c.Tx.Overwriting = true
 	if c.Server.Events.Wants(classOverwritten | classTypeChanged) {
 		c.noteOldValue(db, k)
 	}

@@ -35,7 +35,7 @@ type Module struct {
 }
 
 // Aux describes a family's auxiliary record, which holds state that belongs to no key. Snapshots, full syncs and the
-// memory file include it; slot migration does not.
+// memory file include it; slot migration has only Migrates.
 type Aux struct {
 	Module    string // the record's module type name
 	AfterKeys bool   // it stands after the keys, and is written without any lock; otherwise it must be small
@@ -59,4 +59,6 @@ type Aux struct {
 	Clear func(s *Server, tx *core.Tx)
 	// Commands recreate the state in an AOF that has no RDB preamble. The store is held exclusively.
 	Commands func(s *Server) [][][]byte
+	// Migrates, which is optional, returns those of them that the target of a slot migration gets, maybe repeatedly.
+	Migrates func(s *Server) [][][]byte
 }

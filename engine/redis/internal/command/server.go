@@ -11,6 +11,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/internal/invalidation"
 	"github.com/cachesrv/cachesrv/engine/redis/value"
 )
 
@@ -24,6 +25,9 @@ type Server struct {
 	Cluster  bool // cluster-enabled
 	Engine   Engine
 	Shards   Shards // nil unless Cluster
+
+	Background Background
+	Tags       *invalidation.Tags // set by its family
 
 	Limits   *value.Limits
 	MaxBulk  *config.Value // proto-max-bulk-len

@@ -36,6 +36,8 @@ type Loader struct {
 	err     error // the first, from failed on
 	wait    sync.WaitGroup
 
+	keepExpired atomic.Bool // the file has event rules, so its keys have to expire in the store
+
 	Keys, gone atomic.Int64 // stored; left out since they have expired
 	odds       atomic.Int64 // that odd was told of
 	skipped    atomic.Int64 // keys of unknown modules
@@ -126,6 +128,8 @@ func (l *Loader) aux(name, value string) error {
 		}
 	}
 	switch name {
+	case command.EventsField:
+		l.keepExpired.Store(true)
 	case pendingField:
 		l.Records.readPending([]byte(value))
 	case "used-mem":
@@ -235,6 +239,9 @@ func (l *Loader) work() {
 	for chunk := range l.chunks {
 		if l.failed.Load() {
 			continue
+		}
+		if l.keepExpired.Load() {
+			c.Tx.Replay(true)
 		}
 		if err := l.store(c, &d, &b, chunk, slow); err != nil {
 			l.fail(err)

@@ -14,6 +14,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/evict"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/internal/invalidation"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
@@ -54,7 +55,8 @@ type recordWriter struct {
 	c   *command.Context // reads the values
 	use bool             // keep when or how often keys were used
 
-	modules []auxRecord // captured when the file began
+	modules []auxRecord       // captured when the file began
+	tags    invalidation.View // likewise
 
 	commands bool // keys as commands that make them, not as records
 	commandForm
@@ -139,7 +141,11 @@ func (s *snapshotWriter) snapshot(apart core.Apart, began func()) (*core.Snapsho
 // begin writes what comes before the keys.
 func (s *snapshotWriter) begin() {
 	s.count()
+	if tags := s.mgr.shared.Tags; tags != nil {
+		s.tags, s.aside.w.tags = tags.View(), tags.View()
+	}
 	if s.slots != nil {
+		s.beginSlots()
 		return
 	}
 	if s.commands {
@@ -246,10 +252,21 @@ func (s *snapshotWriter) write(w *recordWriter, db int, it core.Item) error {
 // record writes one key, whose item does not change meanwhile.
 func (w *recordWriter) record(db int, it core.Item) error {
 	w.c.DB = db
+	var tags [][]byte
+	if w.tags != nil {
+		tags = w.tags.Of(db, w.mgr.store.Key(it.Name()))
+	}
 	if w.commands {
-		return w.command(db, it)
+		err := w.command(db, it)
+		if len(tags) > 0 {
+			w.words(command.Private("tag", append([][]byte{it.Name()}, tags...)...)...)
+		}
+		return err
 	}
 	w.Database(db)
+	if len(tags) > 0 {
+		w.Aux(command.TagsField, command.TagsOf(db, it.Name(), tags))
+	}
 	w.pendingState(db, it)
 	if at := it.ExpireAt(); at != 0 {
 		w.Expiry(at)

@@ -16,6 +16,18 @@ func (mgr *Manager) WriteSlots(ctx context.Context, w io.Writer, slots *core.Slo
 	return s.run(ctx, w, began)
 }
 
+// beginSlots writes the families' state that the target needs besides the keys.
+func (s *snapshotWriter) beginSlots() {
+	for aux := range s.mgr.table.EachAux {
+		if aux.Migrates == nil {
+			continue
+		}
+		for _, words := range aux.Migrates(s.mgr.shared) {
+			s.words(words...)
+		}
+	}
+}
+
 // PiecesFrom is the size in bytes from which a value is migrated in pieces.
 const PiecesFrom = 64 << 10
 
