@@ -16,7 +16,7 @@ func tierRows() []Row {
 	return []Row{
 		{Name: "tier-dir", Kind: Text("path", nil), Engines: Both, Memcached: "-o ext_path",
 			Doc: "Directory, on a local SSD, for values that do not fit into maxmemory. Its contents do not survive a restart. Requires `tier-size` and `maxmemory`, and cannot be combined with `memory-file`."},
-		{Name: "tier-size", Kind: Mem(0, math.MaxInt64), Default: "0", Engines: Both, Memcached: "-o ext_path",
+		{Name: "tier-size", Kind: Mem(0, math.MaxInt64), Default: "0", Engines: Both, Live: true, Memcached: "-o ext_path",
 			Doc: "Limit on the files in tier-dir, at least 1mb. Values can fill 85% of it; the rest is for compaction."},
 		{Name: "tier-min-value-size", Kind: Mem(0, math.MaxInt32), Default: "64", Engines: Both, Memcached: "-o ext_item_size",
 			Doc: "Smaller values always stay in memory."},

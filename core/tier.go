@@ -98,6 +98,14 @@ func (s *Store) OpenTier(o TierOptions) error {
 	return nil
 }
 
+// SetTierSize changes TierOptions.Size. If the values on disk exceed the new capacity, the next demotion finds the disk
+// full. Without a tier it does nothing.
+func (s *Store) SetTierSize(size int64) {
+	if s.tier != nil {
+		s.tier.log.Resize(size)
+	}
+}
+
 // Tiered reports whether the store has a disk tier.
 func (s *Store) Tiered() bool { return s.tier != nil }
 

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/cachesrv/cachesrv/core/racing"
@@ -247,6 +248,24 @@ func TestLowerLimitDemotes(t *testing.T) {
 	}
 }
 
+func TestResizeTier(t *testing.T) {
+	s := openTiered(t, "noeviction", 1<<20, 1<<20)
+	s.SetTierSize(32 << 20)
+	s.fill(0, 1200)
+	for i := range 1200 {
+		if i%3 != 0 {
+			s.locked(i, func(k Key) { s.tx.Delete(0, k) })
+		}
+	}
+	s.SetTierSize(3 << 20)
+	s.fill(1200, 1400)
+	s.demoteAll()
+	if st := s.TierStats(); st.FileBytes > 3<<20 || st.Items != 600 {
+		t.Errorf("%+v", st)
+	}
+	s.want(3, 0)
+}
+
 func TestFullTier(t *testing.T) {
 	s := openTiered(t, "allkeys-lru", 1<<20, 2<<20)
 	s.fill(0, 1500)
@@ -319,6 +338,23 @@ func TestFailingDiskDegradesToMemory(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestHungDiskReleasesWriters(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, responds := openTiered(t, "allkeys-lru", 1<<20, 16<<20), make(chan struct{})
+		s.disk.Add(&faults.Rule{Op: faults.Write, Wait: func() { <-responds }})
+		began := time.Now()
+		if s.fill(0, 600); !s.TierStats().Failing || s.Stats().Evicted == 0 || time.Since(began) > 2*hungAfter {
+			t.Errorf("after %v: %+v", time.Since(began), s.TierStats())
+		}
+		close(responds)
+		synctest.Wait()
+		evicted := s.Stats().Evicted
+		if s.fill(600, 1200); s.TierStats().Failing || s.Stats().Evicted != evicted {
+			t.Errorf("after the recovery: %+v", s.TierStats())
+		}
+	})
 }
 
 // damage changes a byte of the first value in the first segment.

@@ -294,6 +294,7 @@ func applyChanges(s *config.Settings, store *core.Store, server *engine.Server) 
 		s.OnChange(name, func(string) { apply(s.Int(name)) })
 	}
 	number("maxmemory", store.SetMaxMemory)
+	number("tier-size", store.SetTierSize)
 	number("maxmemory-samples", func(n int64) { store.SetSamples(samples(n)) })
 	number("active-expire", func(n int64) { store.SetActiveExpire(n != 0) })
 	s.OnChange("maxmemory-policy", func(name string) { _ = store.SetPolicy(name) })

@@ -3,6 +3,7 @@
 package coldlog
 
 import (
+	"math"
 	"time"
 
 	"github.com/cachesrv/cachesrv/core/vfs"
@@ -68,7 +69,7 @@ func (l *Log) ReadBlock() error {
 	}
 	end := int64(c.seg.ends[c.next])
 	c.next++
-	if c.buffer == nil {
+	if len(c.buffer) != l.blockBytes() {
 		c.buffer = vfs.AlignedBuffer(l.blockBytes())
 	}
 	data := c.buffer
@@ -136,12 +137,23 @@ func (l *Log) Skip(r Record) {
 // RoomToRewrite is RoomFor for Rewrite, which may use the reserved space.
 func (l *Log) RoomToRewrite(r Record) Room {
 	switch {
-	case l.fileBytes.Load()+int64(l.recordBytes(int(r.Addr.Len))+vfs.DirectAlign) > l.size:
+	case l.fileBytes.Load()+int64(l.recordBytes(int(r.Addr.Len))+vfs.DirectAlign) > l.rewriteLimit():
 		return Full
 	case !l.blockTakes(int(r.Addr.Len)):
 		return NeedFlush
 	}
 	return Available
+}
+
+// rewriteLimit is the size, unless the segment predates a Resize: the files may then exceed the size already, and the
+// reserve may be too small for it.
+func (l *Log) rewriteLimit() int64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.compaction.seg.id <= l.resizedAt {
+		return math.MaxInt64
+	}
+	return l.size.Load()
 }
 
 // Rewrite appends the current record again, releases it, and returns the new address. A damaged record stays where it

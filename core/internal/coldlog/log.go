@@ -62,19 +62,20 @@ type Options struct {
 
 // Log is an open log.
 type Log struct {
-	fs           vfs.FS
-	dir          string
-	lock         io.Closer
-	size         int64
-	segmentBytes int64
-	sector       int         // the alignment of reads
-	aead         cipher.AEAD // nil without encryption
-	queue        *vfs.ReadQueue
+	fs                 vfs.FS
+	dir                string
+	lock               io.Closer
+	size, segmentBytes atomic.Int64 // changed by Resize
+	sector             int          // the alignment of reads
+	aead               cipher.AEAD  // nil without encryption
+	queue              *vfs.ReadQueue
 
-	mu       sync.Mutex // guards the fields below and those of segments; only the writer changes block
-	segments map[uint32]*segment
-	dead     []*segment // to be deleted by the writer
-	block    block
+	mu        sync.Mutex // guards the fields below and those of segments; only the writer changes block
+	segments  map[uint32]*segment
+	dead      []*segment // to be deleted by the writer
+	block     block
+	lastID    uint32
+	resizedAt uint32 // lastID at the last Resize
 
 	writer
 
@@ -121,8 +122,8 @@ func Open(o Options) (*Log, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &Log{fs: o.FS, dir: o.Dir, lock: lock, size: o.Size, segments: map[uint32]*segment{}}
-	l.segmentBytes = min(max(o.Size/segmentsPerLog, minSegment), maxSegment) &^ (vfs.DirectAlign - 1)
+	l := &Log{fs: o.FS, dir: o.Dir, lock: lock, segments: map[uint32]*segment{}}
+	l.Resize(o.Size)
 	if err = l.deleteFiles(); err == nil && o.Encrypt {
 		l.aead, err = newCipher()
 	}
@@ -132,6 +133,15 @@ func Open(o Options) (*Log, error) {
 	l.sector = l.probeSector()
 	l.queue = vfs.NewReadQueue(o.Spawn)
 	return l, nil
+}
+
+// Resize changes the size, to MinSize at least. Files beyond it shrink as the writer makes room for new records.
+func (l *Log) Resize(size int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.resizedAt = l.lastID
+	l.size.Store(max(size, MinSize))
+	l.segmentBytes.Store(min(max(size/segmentsPerLog, minSegment), maxSegment) &^ (vfs.DirectAlign - 1))
 }
 
 func newCipher() (cipher.AEAD, error) {
@@ -198,7 +208,7 @@ func (l *Log) Close() error {
 }
 
 // Capacity is the most bytes of live records.
-func (l *Log) Capacity() int64 { return l.size / 100 * fillPercent }
+func (l *Log) Capacity() int64 { return l.size.Load() / 100 * fillPercent }
 
 // Free is the unused part of Capacity.
 func (l *Log) Free() int64 { return l.Capacity() - l.liveBytes.Load() }
@@ -263,7 +273,7 @@ func (l *Log) Stats() Stats {
 	l.mu.Unlock()
 	c := &l.counters
 	return Stats{
-		Size: l.size, Capacity: l.Capacity(), SegmentBytes: l.segmentBytes, Segments: int64(segments),
+		Size: l.size.Load(), Capacity: l.Capacity(), SegmentBytes: l.segmentBytes.Load(), Segments: int64(segments),
 		FileBytes: l.fileBytes.Load(), LiveBytes: l.liveBytes.Load(), LiveRecords: l.liveRecords.Load(),
 		Queued: c.queued.Load(), Reads: c.reads.Load(), BytesRead: c.bytesRead.Load(), ReadErrors: c.readErrors.Load(), Damaged: c.damaged.Load(),
 		Appended: c.appended.Load(), BytesAppended: c.bytesAppended.Load(),

@@ -17,7 +17,6 @@ type block struct {
 
 // writer is the state that only the writer uses.
 type writer struct {
-	lastID     uint32
 	buffer     []byte // for blocks; a record that exceeds it gets a buffer of its own
 	torn       bool   // a write has failed, and the file may end with a part of the block
 	compaction compaction
@@ -35,7 +34,7 @@ const (
 
 func padded(n int) int { return (n + vfs.DirectAlign - 1) &^ (vfs.DirectAlign - 1) }
 
-func (l *Log) blockBytes() int { return int(min(l.segmentBytes, maxBlock)) }
+func (l *Log) blockBytes() int { return int(min(l.segmentBytes.Load(), maxBlock)) }
 
 // MaxValue is the length of the longest value that the log takes.
 func (l *Log) MaxValue() int { return int(min(l.Capacity()/2, 1<<30)) }
@@ -49,7 +48,7 @@ func (l *Log) RoomFor(n int) Room {
 	switch {
 	case l.liveBytes.Load()+need > l.Capacity():
 		return Full
-	case l.fileBytes.Load()-l.compaction.scanned+need > l.size-reservedCount*l.segmentBytes:
+	case l.fileBytes.Load()-l.compaction.scanned+need > l.size.Load()-reservedCount*l.segmentBytes.Load():
 		return NeedCompaction
 	case !l.blockTakes(n):
 		return NeedFlush
@@ -60,7 +59,7 @@ func (l *Log) RoomFor(n int) Room {
 func (l *Log) blockTakes(n int) bool {
 	b := &l.block
 	end := len(b.data) + l.recordBytes(n)
-	return len(b.data) == 0 || !l.torn && end <= l.blockBytes() && b.seg.size+int64(end) <= l.segmentBytes
+	return len(b.data) == 0 || !l.torn && end <= cap(b.data) && b.seg.size+int64(end) <= l.segmentBytes.Load()
 }
 
 // Append copies a non-empty value to the block, after RoomFor has returned Available. It does no I/O.
@@ -90,7 +89,7 @@ func (l *Log) add(o Owner, value []byte) Addr {
 
 // startBlock chooses the buffer and the segment for a block whose first record has n bytes.
 func (l *Log) startBlock(n int) {
-	if l.buffer == nil {
+	if len(l.buffer) != l.blockBytes() {
 		l.buffer = vfs.AlignedBuffer(l.blockBytes())
 	}
 	data := l.buffer
@@ -100,7 +99,7 @@ func (l *Log) startBlock(n int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	b := &l.block
-	if b.seg != nil && b.seg.size+int64(n) > l.segmentBytes {
+	if b.seg != nil && b.seg.size+int64(n) > l.segmentBytes.Load() {
 		l.seal()
 	}
 	if b.seg == nil {
@@ -140,7 +139,7 @@ func (l *Log) Flush() error {
 	b.seg.size += int64(len(data))
 	b.seg.ends = append(b.seg.ends, uint32(b.seg.size))
 	b.data = nil
-	if b.seg.size >= l.segmentBytes {
+	if b.seg.size >= l.segmentBytes.Load() {
 		l.seal()
 	}
 	return nil
