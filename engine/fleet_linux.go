@@ -45,7 +45,11 @@ func newFleet(s *Server) (*fleet, error) {
 	}
 	// Each loop keeps a processor of the scheduler's, and the rest of the program needs one too. Where they have to share one, as by default on a single CPU, a loop
 	// would give it up for every wait, and the scheduler's watchdog takes 5 % of the time to see to that.
-	if f.extra = max(0, s.opts.Threads+1-runtime.GOMAXPROCS(0)); f.extra > 0 {
+	others := 1
+	if s.store != nil && s.store.Tiered() {
+		others += 2 // the tier's writer and its read queue keep theirs while they wait for the disk, until the watchdog notices
+	}
+	if f.extra = max(0, s.opts.Threads+others-runtime.GOMAXPROCS(0)); f.extra > 0 {
 		moreProcessors(f.extra)
 	}
 	f.first, f.numbers = first, 1

@@ -9,6 +9,7 @@ const (
 	ownBase      = 11 << 20
 	ownPageShare = 32
 	ownMost      = 20 << 20
+	ownTier      = 12 << 20 // more for a disk tier: its buffers, and the requests of suspended clients
 )
 
 func ownMemory(limit int64) int64 {
@@ -16,12 +17,20 @@ func ownMemory(limit int64) int64 {
 	return min(limit/ownShare, ownBase+limit/ownPageShare, ownMost)
 }
 
+// reserve is ownMemory and the share of the disk tier.
+func (e *Engine) reserve(limit int64) int64 {
+	if e.store.Tiered() {
+		return ownMemory(limit) + min(max(limit, 0)/ownShare, ownTier)
+	}
+	return ownMemory(limit)
+}
+
 // followLimit charges the reserve against the memory limit, and adjusts it when the limit changes.
 func (e *Engine) followLimit() {
-	counted := ownMemory(e.store.MaxMemory())
+	counted := e.reserve(e.store.MaxMemory())
 	e.store.AddForeign(counted)
 	e.conf.OnChange("maxmemory", func(string) {
-		now := ownMemory(e.conf.Int("maxmemory"))
+		now := e.reserve(e.conf.Int("maxmemory"))
 		e.store.AddForeign(now - counted)
 		counted = now
 	})
