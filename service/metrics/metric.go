@@ -85,6 +85,11 @@ func memoryUsageForEviction(s *span) float64 {
 	return percent(s.gauge("used_memory")-s.gauge("mem_not_counted_for_evict"), s.gauge("maxmemory"))
 }
 
+// capacityUsage covers memory and the disk tier, if there is one.
+func capacityUsage(s *span, notCounted float64) float64 {
+	return percent(s.gauge("used_memory")-notCounted+s.now["tier_used_bytes"], s.gauge("maxmemory")+s.now["tier_capacity_bytes"])
+}
+
 var redisRows = append(append(machineRows[:len(machineRows):len(machineRows)], []metric{
 	{"EngineCPUUtilization", unitPercent, engineCPU},
 	{"TrafficManagementActive", unitCount, saturated},
@@ -92,8 +97,12 @@ var redisRows = append(append(machineRows[:len(machineRows):len(machineRows)], [
 	gauge("UsedMemoryDataset", unitBytes, "used_memory_dataset"),
 	{"DatabaseMemoryUsagePercentage", unitPercent, memoryUsage},
 	{"DatabaseMemoryUsageCountedForEvictPercentage", unitPercent, memoryUsageForEviction},
-	{"DatabaseCapacityUsagePercentage", unitPercent, memoryUsage}, // without data tiering, the capacity is the memory
-	{"DatabaseCapacityUsageCountedForEvictPercentage", unitPercent, memoryUsageForEviction},
+	{"DatabaseCapacityUsagePercentage", unitPercent, func(s *span) float64 { return capacityUsage(s, 0) }},
+	{"DatabaseCapacityUsageCountedForEvictPercentage", unitPercent, func(s *span) float64 { return capacityUsage(s, s.gauge("mem_not_counted_for_evict")) }},
+	counter("BytesReadFromDisk", unitBytes, "tier_read_bytes"),
+	counter("BytesWrittenToDisk", unitBytes, "tier_written_bytes"),
+	counter("NumItemsReadFromDisk", unitCount, "tier_reads"),
+	counter("NumItemsWrittenToDisk", unitCount, "tier_demotions"),
 	gauge("AllocatorFragmentationBytes", unitBytes, "allocator_frag_bytes"),
 	gauge("AllocatorFragmentationRatio", unitNone, "allocator_frag_ratio"),
 	gauge("MemoryFragmentationRatio", unitNone, "mem_fragmentation_ratio"),

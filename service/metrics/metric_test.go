@@ -80,3 +80,21 @@ func TestInternalConnectionsAreNoClients(t *testing.T) {
 		}
 	}
 }
+
+func TestMetricsOfDataTiering(t *testing.T) {
+	s := open(t, t.TempDir())
+	r, node := NewRecorder(s), Node{Cluster: "shop", Number: "0001"}
+	const common = "role:master used_memory:200 mem_not_counted_for_evict:100 maxmemory:200 tier_used_bytes:300 tier_capacity_bytes:800 "
+	for minute, lines := range []string{"tier_reads:1 tier_written_bytes:10", "tier_reads:4 tier_written_bytes:50"} {
+		if err := r.Record(midnight.Add(time.Duration(minute)*time.Minute), []Reading{infoReading(node, common+lines)}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for name, want := range map[string]float64{
+		"DatabaseCapacityUsagePercentage": 50, "DatabaseCapacityUsageCountedForEvictPercentage": 40, "NumItemsReadFromDisk": 3, "BytesWrittenToDisk": 40,
+	} {
+		if got := get(t, s, node, name); got[0] != want {
+			t.Errorf("%s: %v, not %v", name, got, want)
+		}
+	}
+}

@@ -75,6 +75,7 @@ func checkReserved(s *state.State, g *records.ParameterGroup, measured map[recor
 
 // checkFits refuses a limit that a shard exceeds, or may exceed because it was not measured.
 func checkFits(c *records.Cache, limit int64, measured map[string]machine.Usage) error {
+	limit += tierRoom(c)
 	for _, sh := range c.Shards {
 		switch u, known := measured[sh.ID]; {
 		case !known:
@@ -115,7 +116,7 @@ func checkScaleIn(s *state.State, c *records.Cache, measured map[string]machine.
 		movingBytes += measured[sh.ID].Dataset * int64(gives) / int64(max(1, has))
 		movingSlots += int64(gives)
 	}
-	limit := s.MaxMemory(c)
+	limit := s.MaxMemory(c) + tierRoom(c)
 	for _, sh := range staying {
 		gets := min(int64(share-records.SlotCount(sh.Slots)), movingSlots)
 		if gets <= 0 {
@@ -131,7 +132,7 @@ func checkScaleIn(s *state.State, c *records.Cache, measured map[string]machine.
 
 // checkMigration refuses data of another server that a group has no room for.
 func checkMigration(s *state.State, c *records.Cache, bytes int64) error {
-	if limit := s.MaxMemory(c); bytes > limit {
+	if limit := s.MaxMemory(c) + tierRoom(c); bytes > limit {
 		return api.InvalidParameterCombinationException.New("The source holds %s, which exceeds the %s that %s has for data: choose a larger node type for %s first",
 			state.Mib(bytes), state.Mib(limit), c.NodeType, c.ID)
 	}

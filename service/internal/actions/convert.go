@@ -65,7 +65,7 @@ func checkConvertible(c *records.Cache, in *api.CreateReplicationGroupInput) err
 	}
 	return rejectOverrides("the group inherits the settings of "+c.ID+" has", map[string]bool{
 		"SnapshotArns": len(in.SnapshotArns) > 0, "SnapshotName": in.SnapshotName != "", "Engine": differs(in.Engine, c.Engine), "EngineVersion": parameters.DiffersFrom(in.EngineVersion, c.Version),
-		"CacheNodeType": differs(in.CacheNodeType, c.NodeType), "CacheParameterGroupName": differs(in.CacheParameterGroupName, c.Parameters), "Port": value(in.Port, c.Port) != c.Port,
+		"DataTieringEnabled": value(in.DataTieringEnabled, false), "CacheNodeType": differs(in.CacheNodeType, c.NodeType), "CacheParameterGroupName": differs(in.CacheParameterGroupName, c.Parameters), "Port": value(in.Port, c.Port) != c.Port,
 	})
 }
 

@@ -84,7 +84,7 @@ func renderGroup(s *state.State, c *records.Cache) *api.ReplicationGroup {
 		ClusterEnabled: new(c.Cluster || c.Compatible), ClusterMode: c.Mode(), MemberClusters: []string{},
 		SnapshotRetentionLimit: new(c.SnapshotRetention), SnapshotWindow: c.SnapshotWindow, AutoMinorVersionUpgrade: c.MinorUpgrades,
 		AuthTokenEnabled: new(c.WantsToken()), AuthTokenLastModifiedDate: c.TokenSet, TransitEncryptionEnabled: new(c.TLS), AtRestEncryptionEnabled: new(c.AtRest), KmsKeyId: c.Key,
-		UserGroupIds: c.Users, DataTiering: "disabled", NetworkType: "ipv4", IpDiscovery: "ipv4", LogDeliveryConfigurations: renderLogDelivery(s, c),
+		UserGroupIds: c.Users, DataTiering: dataTiering(c), NetworkType: "ipv4", IpDiscovery: "ipv4", LogDeliveryConfigurations: renderLogDelivery(s, c),
 		PendingModifiedValues: renderGroupPending(c),
 	}
 	if c.TLS {

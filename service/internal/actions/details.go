@@ -18,6 +18,7 @@ import (
 )
 
 type details struct {
+	tiering                           bool
 	version, nodeType, parameters     string
 	tags                              []api.Tag
 	retention                         *int
@@ -59,6 +60,9 @@ func setDetails(s *state.State, c *records.Cache, d *details) error {
 		return err
 	}
 	if c.Memory, err = memoryOf(s, d.nodeType); err != nil {
+		return err
+	}
+	if err := checkTiering(c, d.nodeType, d.tiering); err != nil {
 		return err
 	}
 	if c.Parameters, err = parametersFor(s, d.parameters, v); err != nil {

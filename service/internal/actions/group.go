@@ -77,7 +77,6 @@ func groupFromRequest(s *state.State, in *api.CreateReplicationGroupInput) (*rec
 	if err := rejectUnsupported(map[string]bool{
 		"GlobalReplicationGroupId":    in.GlobalReplicationGroupId != "",
 		"ServerlessCacheSnapshotName": in.ServerlessCacheSnapshotName != "",
-		"DataTieringEnabled":          value(in.DataTieringEnabled, false),
 		"CacheSecurityGroupNames":     len(in.CacheSecurityGroupNames) > 0,
 		"NetworkType other than ipv4": in.NetworkType != "" && in.NetworkType != "ipv4",
 		"IpDiscovery other than ipv4": in.IpDiscovery != "" && in.IpDiscovery != "ipv4",
@@ -120,6 +119,7 @@ func setSecurity(c *records.Cache, in *api.CreateReplicationGroupInput) error {
 // completeGroup resolves the resources that the request names, and adds the group's nodes.
 func completeGroup(s *state.State, c *records.Cache, in *api.CreateReplicationGroupInput, l *layout) error {
 	d := groupDetails(in)
+	d.tiering = value(in.DataTieringEnabled, false)
 	if err := setSourceSnapshot(s, c, in.SnapshotName, d); err != nil {
 		return err
 	}

@@ -246,6 +246,9 @@ func applyModification(s *state.State, c *records.Cache, r *modification, used m
 		if err != nil {
 			return err
 		}
+		if err := checkTieringStays(c, r.nodeType); err != nil {
+			return err
+		}
 		was := *c
 		c.NodeType, c.Memory = r.nodeType, memory
 		if err := checkMemoryInPlaceOf(s, c, c.NodeCount(), &was); err != nil {

@@ -114,16 +114,18 @@ func checkMemoryFor(s *state.State, c *records.Cache, more int) error {
 	return checkMemory(s, c, c.NodeCount()+more)
 }
 
-// otherTypes returns the node types with more and with less memory.
-func otherTypes(s *state.State, memory int64) (up, down []string, err error) {
+// otherTypes returns the node types with more and with less memory that a cache can change to.
+func otherTypes(s *state.State, c *records.Cache) (up, down []string, err error) {
 	all, err := loadNodeTypes(s)
 	if err != nil {
 		return nil, nil, err
 	}
 	for name, size := range all {
-		if size > memory {
+		switch {
+		case checkTieringStays(c, name) != nil:
+		case size > c.Memory:
 			up = append(up, name)
-		} else if size < memory {
+		case size < c.Memory:
 			down = append(down, name)
 		}
 	}
@@ -146,7 +148,7 @@ func listAllowedNodeTypeModifications(_ context.Context, s *state.State, in *api
 			return nil, clusterNotFound(in.CacheClusterId)
 		}
 	}
-	up, down, err := otherTypes(s, c.Memory)
+	up, down, err := otherTypes(s, c)
 	if err != nil {
 		return nil, err
 	}

@@ -44,6 +44,10 @@ func peakMemory(s *state.State, c *records.Cache) (peak float64, hours int, err 
 
 // advise adds the advice to a cache's cost. types has the memory of each node type.
 func advise(s *state.State, c *records.Cache, prices *nodetype.Prices, types map[string]int64, cost *api.CacheCost) error {
+	if nodetype.Tiered(c.NodeType) {
+		cost.Advice = "No advice: with data tiering, memory is expected to be full."
+		return nil
+	}
 	peak, hours, err := peakMemory(s, c)
 	if err != nil {
 		return err
@@ -59,7 +63,7 @@ func advise(s *state.State, c *records.Cache, prices *nodetype.Prices, types map
 	}
 	best, bestPrice := "", 0.0
 	for _, name := range slices.Sorted(maps.Keys(types)) {
-		if price, known := prices.Rate(name, c.Engine); known && percentOn(types[name]) <= targetPercent && (best == "" || price < bestPrice) {
+		if price, known := prices.Rate(name, c.Engine); known && !nodetype.Tiered(name) && percentOn(types[name]) <= targetPercent && (best == "" || price < bestPrice) {
 			best, bestPrice = name, price
 		}
 	}

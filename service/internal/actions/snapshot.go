@@ -97,7 +97,7 @@ func renderSnapshot(s *state.State, r *records.Snapshot) *api.Snapshot {
 		SnapshotName: r.Name, SnapshotStatus: r.Status, SnapshotSource: r.Source, ARN: s.ARN("snapshot", r.Name), CacheNodeType: c.NodeType, Engine: c.Engine, EngineVersion: c.Version,
 		PreferredMaintenanceWindow: c.MaintenanceWindow, Port: new(c.Port), CacheParameterGroupName: c.Parameters, CacheSubnetGroupName: c.SubnetGroup, AutoMinorVersionUpgrade: c.MinorUpgrades,
 		SnapshotRetentionLimit: new(c.SnapshotRetention), SnapshotWindow: c.SnapshotWindow, NumNodeGroups: new(len(c.Shards)), AutomaticFailover: enabled(c.AutomaticFailover),
-		CacheClusterCreateTime: c.Created, DataTiering: "disabled", TopicArn: c.Topic, VpcId: localVPC,
+		CacheClusterCreateTime: c.Created, DataTiering: dataTiering(c), TopicArn: c.Topic, VpcId: localVPC,
 	}
 	if c.Group {
 		out.ReplicationGroupId, out.ReplicationGroupDescription = c.ID, c.Description

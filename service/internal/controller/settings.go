@@ -22,6 +22,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/parameters"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 	"github.com/cachesrv/cachesrv/service/internal/state"
+	"github.com/cachesrv/cachesrv/service/nodetype"
 )
 
 // nodeSettings returns the settings of a node. Its role is not among them, because it changes; see driver.launchArgs.
@@ -35,6 +36,9 @@ func nodeSettings(s *state.State, c *records.Cache, n *records.Node) map[string]
 	}
 	reserved := s.ApplyParameters(c, all)
 	all["maxmemory"] = strconv.FormatInt(c.Memory/100*(100-reserved), 10)
+	if size := nodetype.TierSize(c.NodeType, c.Memory); size > 0 {
+		all["tier-dir"], all["tier-size"] = filepath.Join(s.NodeDir(n.ID), "tier"), strconv.FormatInt(size, 10)
+	}
 	if needsLease(s, c) {
 		all["lease-file"] = filepath.Join(s.Options.Dir, datadir.LeaseFile)
 	}

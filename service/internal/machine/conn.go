@@ -100,14 +100,15 @@ type Usage struct {
 	Dataset int64 // the part of it that moves with the keys
 }
 
-// Usage returns the memory usage of a Redis server.
+// Usage returns the memory usage of a Redis server, including values on its disk tier.
 func (l *Conn) Usage() (Usage, error) {
 	text, err := l.Do(RequestTimeout, "INFO", "memory")
 	used := InfoNumber(text, "used_memory")
 	if err == nil && used == 0 {
 		err = errors.New("INFO has no used_memory")
 	}
-	return Usage{used, cmp.Or(InfoNumber(text, "used_memory_dataset"), used)}, err
+	cold := InfoNumber(text, "tier_used_bytes")
+	return Usage{used + cold, cmp.Or(InfoNumber(text, "used_memory_dataset"), used) + cold}, err
 }
 
 // InfoNumber returns a field of INFO, 0 if it is missing.
