@@ -90,6 +90,9 @@ func replacedLabels(c *core.Change, it core.Item) series.Labels {
 // Observes implements core.Observer, as do the methods below.
 func (*index) Observes(int, []byte) bool { return true }
 
+// AcceptsColdItems implements core.ColdObserver: series are never on disk, and other values are not looked at.
+func (*index) AcceptsColdItems() {}
+
 func (x *index) BeforeChange(c core.Change, old core.Item) {
 	x.relabel(c.DB, c.Key.Name, replacedLabels(&c, old), nil)
 }
