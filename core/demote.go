@@ -46,7 +46,7 @@ const (
 	stepDone    stepResult = iota
 	stepFlush              // the log's block has to be written
 	stepCompact            // compaction has to read a block
-	stepBlocked            // a shard is locked for long
+	stepBlocked            // a shard is locked for long, or a snapshot holds the space
 	stepStalled            // no value can move
 )
 
@@ -65,8 +65,12 @@ func (ti *tier) step(t *Tx, mayEvict bool) stepResult {
 		case coldlog.NeedFlush:
 			return stepFlush
 		case coldlog.NeedCompaction:
+			pinned := ti.log.Pinned() // first, because the last Unpin may come in between
 			if result := ti.compactSome(); result != stepStalled {
 				return result
+			}
+			if pinned { // the space comes back when a snapshot has read on
+				return stepBlocked
 			}
 			return ti.evictSome(t, mayEvict)
 		case coldlog.Full:
@@ -313,6 +317,9 @@ func (ti *tier) relocate(r coldlog.Record) stepResult {
 	case coldlog.NeedFlush:
 		return stepFlush
 	case coldlog.Full:
+		if ti.log.HasDead() {
+			return stepCompact
+		}
 		return stepStalled
 	}
 	a, err := ti.log.Rewrite(r)

@@ -177,7 +177,8 @@ func (t *Tx) makeRoom(need int, wait bool) error {
 		if congested := t.Congested(need); congested && !wait {
 			return ErrCongested
 		}
-		if ti.spill(t, int64(need), true) {
+		fits := ti.spill(t, int64(need), true)
+		if ti.admitted(int64(need)); fits {
 			t.s.overLimit(false, t.now)
 			return nil
 		}

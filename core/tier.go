@@ -154,7 +154,8 @@ func (ti *tier) readRecently(hash uint64) bool {
 
 func (ti *tier) promoted(bytes int) {
 	ti.counts.promoted.Add(1)
-	ti.notice(int64(bytes))
+	ti.admitted(int64(bytes))
+	ti.notice(0)
 }
 
 func headroom(limit int64) int64 {
@@ -190,16 +191,19 @@ func (ti *tier) notice(need int64) bool {
 		}
 		return false
 	}
-	// A search for values to move costs a pass over the keys, so it is repeated only after a proportional amount of
-	// writes that may have created some. need includes the key and a command's overhead.
-	const overhead, bytesPerKey = 96, 16
-	if ti.exhausted.Load() && need >= int64(ti.minValue)+overhead && ti.fresh.Add(need) > bytesPerKey*ti.keysSeen.Load() {
-		ti.resume()
-	}
 	if !ti.stalled.Load() {
 		ti.ring()
 	}
 	return true
+}
+
+// admitted counts a write that no longer waits. A search for values to move costs a pass over the keys, so a futile one
+// is repeated only after a proportional amount of writes that may have created some.
+func (ti *tier) admitted(need int64) {
+	const overhead, bytesPerKey = 96, 16 // need includes the key and a command's overhead
+	if ti.exhausted.Load() && need >= int64(ti.minValue)+overhead && ti.fresh.Add(need) > bytesPerKey*ti.keysSeen.Load() {
+		ti.resume()
+	}
 }
 
 // resume has writers rely on the worker again.

@@ -18,6 +18,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/cachesrv/cachesrv/core/internal/coldlog"
 	"github.com/cachesrv/cachesrv/core/racing"
 	"github.com/cachesrv/cachesrv/core/vfs"
 	"github.com/cachesrv/cachesrv/core/vfs/faults"
@@ -303,6 +304,46 @@ func TestMemoryFullOfSmallValuesEvicts(t *testing.T) {
 	}
 	if s.fill(0, 200); s.TierStats().Demoted == 0 {
 		t.Error("large values are not moved after a search has found none")
+	}
+}
+
+func TestMemoryFullOfImmovableValuesRefuses(t *testing.T) {
+	s := openTiered(t, "noeviction", 512<<10, 4<<20)
+	s.KeepResident(String)
+	var err error
+	for i := 0; err == nil; i++ {
+		err = s.set(i, 0)
+	}
+	if !errors.Is(err, ErrFull) {
+		t.Error(err)
+	}
+}
+
+func TestStalledSnapshotDelaysWriters(t *testing.T) {
+	const keys = 400
+	s := openTiered(t, "allkeys-lru", 512<<10, 2300<<10)
+	s.fill(0, keys)
+	walk, err := s.Snapshot(nil, func(int, Item) error { return nil })
+	if err != nil {
+		t.Fatal(err)
+	}
+	var writer sync.WaitGroup
+	c := s.client()
+	writer.Go(func() {
+		for i := range 2 * keys {
+			if err := c.set(i%keys, 1); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+	s.until("the pinned segments fill the tier", func() bool {
+		s.tier.work.Lock()
+		defer s.tier.work.Unlock()
+		return s.tier.log.RoomFor(4096) == coldlog.NeedCompaction
+	})
+	err = walk.Run(context.Background())
+	if writer.Wait(); err != nil || s.Items() != keys || s.Stats().Evicted != 0 {
+		t.Errorf("%d keys, %v; %+v", s.Items(), err, s.Stats())
 	}
 }
 

@@ -42,7 +42,7 @@ func (l *Log) CanCompact() bool {
 func (l *Log) emptiest() (best *segment) {
 	now := time.Now()
 	for _, s := range l.segments {
-		if !s.sealed || s.live == 0 || !s.worthCompacting() || now.Before(s.retryAt) {
+		if !s.sealed || s.live == 0 || s.longPins > 0 || !s.worthCompacting() || now.Before(s.retryAt) {
 			continue
 		}
 		if best == nil || s.live*best.size < best.live*s.size {

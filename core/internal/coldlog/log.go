@@ -75,6 +75,7 @@ type Log struct {
 	dead      []*segment // to be deleted by the writer
 	block     block
 	lastID    uint32
+	longPins  int    // of all segments
 	resizedAt uint32 // lastID at the last Resize
 
 	writer
@@ -91,6 +92,7 @@ type segment struct {
 	ends     []uint32 // the end offset of each of them
 	live     int64    // bytes of records that have not been released
 	released int64
+	longPins int // those of pins that are from Pin, not from a read or compaction
 	pins     int
 	sealed   bool // no more blocks are added
 
@@ -229,11 +231,30 @@ func (l *Log) Release(a Addr) {
 func (l *Log) Pin(a Addr) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.segments[a.Segment].pins++
+	s := l.segments[a.Segment]
+	s.pins, s.longPins = s.pins+1, s.longPins+1
+	l.longPins++
+}
+
+// Pinned reports whether a Pin is in effect.
+func (l *Log) Pinned() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.longPins > 0
 }
 
 // Unpin ends a Pin.
 func (l *Log) Unpin(a Addr) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	s := l.segments[a.Segment]
+	s.pins, s.longPins = s.pins-1, s.longPins-1
+	l.longPins--
+	l.retireIfUnused(s)
+}
+
+// endRead ends the pin of a read.
+func (l *Log) endRead(a Addr) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	s := l.segments[a.Segment]

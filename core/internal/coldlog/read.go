@@ -71,7 +71,7 @@ func (r *Read) completed(_ int, err error) {
 		r.l.counters.readErrors.Add(1)
 	}
 	r.pending = false
-	r.l.Unpin(r.addr)
+	r.l.endRead(r.addr)
 	if b := r.batch; b != nil {
 		r.batch = nil
 		r.l.counters.queued.Add(-1)
@@ -104,7 +104,7 @@ func (r *Read) Value(hash uint64) ([]byte, error) {
 // Release ends the use of the Read and of its buffer. It is optional once the read is no longer pending.
 func (r *Read) Release() {
 	if r.pending {
-		r.l.Unpin(r.addr)
+		r.l.endRead(r.addr)
 	}
 	*r = Read{buf: r.buf, request: vfs.ReadRequest{Done: r.request.Done}}
 	if class := bits.Len(uint(len(r.buf) - 1)); class < len(reads) {

@@ -13,13 +13,17 @@ import "github.com/cachesrv/cachesrv/core"
 // each time; after that it reads them synchronously.
 const maxAttempts = 4
 
+// maxThrottles is how often MustThrottle delays a command. Its own retries can restart a futile search for room.
+const maxThrottles = 16
+
 // Waiter belongs to one client. The zero value is ready for use.
 type Waiter struct {
-	fetch    *core.Fetch // nil unless the current command or later ones have cold keys
-	inRound  bool        // Need has begun a round of the fetch for this attempt
-	stressed bool        // the command has waited for core.TierOptions.Stress
-	attempts int
-	ahead    int // commands that the fetch has values for, the current one included
+	fetch     *core.Fetch // nil unless the current command or later ones have cold keys
+	inRound   bool        // Need has begun a round of the fetch for this attempt
+	stressed  bool        // the command has waited for core.TierOptions.Stress
+	attempts  int
+	throttles int
+	ahead     int // commands that the fetch has values for, the current one included
 
 	reads, throttled bool // why the command has to wait
 	need             int
@@ -59,7 +63,8 @@ func (w *Waiter) MustThrottle(tx *core.Tx, grows bool, need int) bool {
 	if tx.Stressed() && !w.stressed {
 		w.stressed = true
 		w.Throttle(0)
-	} else if grows && tx.Congested(need) {
+	} else if grows && w.throttles < maxThrottles && tx.Congested(need) {
+		w.throttles++
 		w.Throttle(need)
 	}
 	return w.throttled
@@ -105,7 +110,7 @@ func (w *Waiter) Begin(tx *core.Tx) { tx.Attach(w.fetch) }
 
 // End follows the command, and releases the fetched values after the last command that uses them.
 func (w *Waiter) End(tx *core.Tx) {
-	if w.stressed = false; w.fetch == nil {
+	if w.stressed, w.throttles = false, 0; w.fetch == nil {
 		return
 	}
 	tx.Attach(nil)

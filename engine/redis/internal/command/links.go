@@ -19,7 +19,7 @@ func (c *Context) LockLinked(keys []core.Key, writes bool) error {
 		}
 		all = slices.Clip(keys)
 		for _, k := range keys {
-			if it := c.Tx.Find(c.DB, k); it.Ok() && c.Server.Types.Of(it.Type()).Links != nil {
+			if it := c.Tx.Peek(c.DB, k); it.Ok() && c.Server.Types.Of(it.Type()).Links != nil { // such values are never cold
 				all = c.Server.Types.Of(it.Type()).Links(c, k, it, all)
 			}
 		}
