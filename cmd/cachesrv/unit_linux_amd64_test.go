@@ -3,9 +3,11 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -217,23 +219,8 @@ func TestWithoutIOUring(t *testing.T) {
 			over := make(chan struct{})
 			for range 20 {
 				clients.Go(func() {
-					c := patientClient(redis.Options{Network: "unix", Addr: filepath.Join(cmd.Dir, "s"), PoolSize: 1})
-					defer c.Close()
-					for {
-						if _, err := c.Pipelined(t.Context(), func(p redis.Pipeliner) error {
-							for range 100 {
-								p.Ping(t.Context())
-							}
-							return nil
-						}); err != nil {
-							t.Error(err)
-							return
-						}
-						select {
-						case <-over:
-							return
-						default:
-						}
+					if err := floodWithPings(filepath.Join(cmd.Dir, "s"), over); err != nil {
+						t.Error(err)
 					}
 				})
 			}
@@ -243,6 +230,34 @@ func TestWithoutIOUring(t *testing.T) {
 			close(over)
 			clients.Wait()
 		})
+	}
+}
+
+// floodWithPings sends pipelines of PING until over is closed. It uses no client library, because the server tries
+// io_uring only while it is slower than its clients.
+func floodWithPings(socket string, over <-chan struct{}) error {
+	c, err := net.Dial("unix", socket)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	pings, pongs := bytes.Repeat([]byte("PING\r\n"), 100), bytes.Repeat([]byte("+PONG\r\n"), 100)
+	got := make([]byte, len(pongs))
+	for {
+		if _, err := c.Write(pings); err != nil {
+			return err
+		}
+		if _, err := io.ReadFull(c, got); err != nil {
+			return err
+		}
+		if !bytes.Equal(got, pongs) {
+			return fmt.Errorf("replies to PING: %q", got)
+		}
+		select {
+		case <-over:
+			return nil
+		default:
+		}
 	}
 }
 
