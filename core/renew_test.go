@@ -8,6 +8,8 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 // renewing is a store of one shard, its clock standing, with items of which each is due after an hour, in the midst of a renewal.
@@ -41,6 +43,7 @@ func del(tx *Tx, name string) {
 
 // What is removed and stored again leaves entries behind, of which there are never many more than items.
 func TestRenewalBoundsWhatRemovedItemsLeave(t *testing.T) {
+	racing.Alone(t)
 	s, tx, now := clocked(t, Options{Shards: 1})
 	r := rand.New(rand.NewPCG(5, 6))
 	const items = 5_000
@@ -69,6 +72,7 @@ func TestRenewalBoundsWhatRemovedItemsLeave(t *testing.T) {
 
 // Whatever becomes of the table meanwhile, each item goes when it is due.
 func TestNothingIsForgottenInARenewal(t *testing.T) {
+	racing.Alone(t)
 	for _, c := range []struct {
 		name string
 		do   func(t *testing.T, tx *Tx, in int64) (left int)

@@ -82,6 +82,7 @@ func scanSlot(tx *Tx, slot, count int) map[string]int {
 }
 
 func TestSlotCountsAndContents(t *testing.T) {
+	racing.Alone(t)
 	s, tx, _ := clocked(t, Options{Slots: true})
 	names := bySlot(t, tx, 20_000, 0)
 	all := 0
@@ -303,6 +304,7 @@ func TestEvictionFromSlotsOfAnySize(t *testing.T) {
 }
 
 func TestRandomKeyOfSlots(t *testing.T) {
+	racing.Alone(t)
 	_, tx, _ := clocked(t, Options{Slots: true})
 	for i := range 1_000 {
 		put(t, tx, fmt.Sprint("{big}", i), "v", 0)
@@ -430,6 +432,7 @@ func TestSlotsOfDatabases(t *testing.T) {
 
 // Victims come from all databases, in proportion to their keys.
 func TestEvictionFromDatabasesBySlot(t *testing.T) {
+	racing.Alone(t)
 	s, tx, _ := clocked(t, Options{Slots: true, Databases: 3, MaxMemory: 16 << 20, Policy: "allkeys-random"})
 	for i := range 60_000 {
 		k := s.Key(fmt.Append(nil, "k", i))

@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"sync"
 	"testing"
+
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 type block struct {
@@ -49,6 +51,7 @@ func check(t *testing.T, a *Arena, ref Ref, b block) {
 }
 
 func TestRandomOperations(t *testing.T) {
+	racing.Alone(t)
 	a := newArena(t)
 	r := rand.New(rand.NewPCG(1, 2))
 	model := map[Ref]block{}

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core/ledger"
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 func inTurn(n int, f func(int)) {
@@ -165,6 +166,7 @@ func TestAGlimpseBehindTheFile(t *testing.T) {
 }
 
 func TestEvacuationAfterARestart(t *testing.T) {
+	racing.Alone(t)
 	k := newKept(t)
 	k.churn(20_000, 8000)
 	k.churn(20_000, 1000)

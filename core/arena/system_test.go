@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"testing"
 	"unsafe"
+
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 // longerPages makes the system's pages hold so many of the arena's, and its answer what madvise does then: a range that does not begin with a page is refused, the
@@ -32,6 +34,7 @@ func longerPages(t *testing.T, a *Arena, step uint64) (returned *int) {
 }
 
 func TestLiveBlocksOutliveLongerPages(t *testing.T) {
+	racing.Alone(t)
 	for _, step := range []uint64{1, 4, 16} {
 		t.Run(fmt.Sprint(step*pageSize), func(t *testing.T) {
 			a := newArena(t)

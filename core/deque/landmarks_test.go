@@ -10,9 +10,11 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core/pack"
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 func TestLandmarksAgainstModel(t *testing.T) {
+	racing.Alone(t)
 	for _, l := range []Limits{{Fill: 4}, {Fill: 8, Depth: 1}} {
 		rnd := rand.New(rand.NewPCG(7, uint64(l.Fill)))
 		a := newArena(t, 1<<30)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core/arena"
 	"github.com/cachesrv/cachesrv/core/pack"
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 // twin is a deque and the slice that it must equal.
@@ -248,6 +249,7 @@ func (w *twin) step(r *rand.Rand, grow int) {
 }
 
 func TestAgainstSlice(t *testing.T) {
+	racing.Alone(t)
 	steps := 2_000
 	if arena.Debug || testing.Short() {
 		steps = 800
@@ -276,6 +278,7 @@ func TestAgainstSlice(t *testing.T) {
 
 // TestArenaFull works at the end of a small arena: what is refused must have changed nothing.
 func TestArenaFull(t *testing.T) {
+	racing.Alone(t)
 	for _, l := range allLimits {
 		t.Run(fmt.Sprintf("%d,%d", l.Fill, l.Depth), func(t *testing.T) {
 			a := newArena(t, 1<<20)
@@ -311,6 +314,7 @@ func TestPlainNodes(t *testing.T) {
 
 // TestQueue pushes at one end and pops at the other: nothing but the element may move, and no more than the end nodes be half empty.
 func TestQueue(t *testing.T) {
+	racing.Alone(t)
 	for _, l := range []Limits{{Fill: -2}, {Fill: 100}, {Fill: -5, Depth: 1}} {
 		w := newTwin(t, l)
 		for i := range 3_000 {
@@ -333,6 +337,7 @@ func TestQueue(t *testing.T) {
 
 // TestMerging deletes most elements at random: what is left must not lie in nearly empty nodes.
 func TestMerging(t *testing.T) {
+	racing.Alone(t)
 	w := newTwin(t, Limits{Fill: -1})
 	r := rand.New(rand.NewPCG(5, 5))
 	for i := range 20_000 {

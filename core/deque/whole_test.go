@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 func filled(t *testing.T, l Limits, n int) (*twin, *rand.Rand) {
@@ -57,6 +59,7 @@ func TestCloneInFullArena(t *testing.T) {
 }
 
 func TestCompact(t *testing.T) {
+	racing.Alone(t)
 	for _, l := range allLimits {
 		w, r := filled(t, l, 4_000)
 		for range 3_000 {

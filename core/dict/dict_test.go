@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core/arena"
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 // fact is what the model has under a name.
@@ -264,6 +265,7 @@ func (k *keeper) any(r *rand.Rand) string {
 }
 
 func TestRandomOperations(t *testing.T) {
+	racing.Alone(t)
 	for seed := range uint64(8) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			r := words{rand.New(rand.NewPCG(seed, 1))}
@@ -320,6 +322,7 @@ func (k *keeper) expire(now int64) {
 
 // TestArenaFull: what cannot be done for want of memory changes nothing.
 func TestArenaFull(t *testing.T) {
+	racing.Alone(t)
 	for seed := range uint64(6) {
 		r := words{rand.New(rand.NewPCG(seed, 3))}
 		k := newKeeper(t, Map, 1<<20)

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 // evacuate has the arena empty its sparsest spans. between is called between two calls of Compact.
@@ -30,6 +32,7 @@ func (k *keeper) evacuate(budget int, between func()) (moved int) {
 }
 
 func TestCompactGivesBack(t *testing.T) {
+	racing.Alone(t)
 	for _, kind := range []Kind{Set, Map} {
 		r := rand.New(rand.NewPCG(1, 5))
 		k := newKeeper(t, kind, 1<<32)
@@ -52,6 +55,7 @@ func TestCompactGivesBack(t *testing.T) {
 
 // TestCompactAmongChanges: the owner may change the dict between two steps.
 func TestCompactAmongChanges(t *testing.T) {
+	racing.Alone(t)
 	for seed := range uint64(6) {
 		r := words{rand.New(rand.NewPCG(seed, 6))}
 		k := newKeeper(t, Map, 1<<30)

@@ -1,7 +1,11 @@
 // Tests of the adaptive policy alone; hit ratios are tested in package sim.
 package evict
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/cachesrv/cachesrv/core/racing"
+)
 
 func TestAdaptiveRemembersNothingWithoutALimit(t *testing.T) {
 	p, _ := policy(t, "allkeys-adaptive", Options{})
@@ -42,6 +46,7 @@ func TestAdaptiveReallocatesOnlyWhenDoubledOrHalved(t *testing.T) {
 
 // Accesses advance the clock by 256 units in as many accesses as there are items, whatever the number.
 func TestAdaptiveClockFollowsTheNumberOfItems(t *testing.T) {
+	racing.Alone(t)
 	for _, items := range []int{256, 5000, 1 << 20} {
 		p, _ := policy(t, "allkeys-adaptive", Options{})
 		a := p.(*adaptive)

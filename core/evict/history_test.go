@@ -4,6 +4,8 @@ package evict
 import (
 	"sync/atomic"
 	"testing"
+
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 // What is remembered of any tick is its second, or near to it if it is long ago; compared with a list of all.
@@ -54,6 +56,7 @@ func TestHistoryOfWhatWasBefore(t *testing.T) {
 
 // A clock that nothing else moves is not used up by the seconds of three months.
 func TestHistorySparesAQuietClock(t *testing.T) {
+	racing.Alone(t)
 	var h history
 	var clock atomic.Uint32
 	h.begin(0, 1_800_000_000_000)

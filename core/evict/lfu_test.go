@@ -1,10 +1,15 @@
 // Tests of sampled LFU.
 package evict
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/cachesrv/cachesrv/core/racing"
+)
 
 // The counters that Redis's own configuration file promises for these numbers of hits.
 func TestLFUCounterGrowsLogarithmically(t *testing.T) {
+	racing.Alone(t)
 	tests := []struct{ factor, hits, low, high int }{
 		{0, 100, 104, 106}, // every hit counts, from 5
 		{0, 1000, 255, 255},

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 // testClock is a time that a test sets.
@@ -82,6 +84,7 @@ func TestSamplesFollowTheOption(t *testing.T) {
 
 // Random candidates: the victim is in range, allowed, and words stay within their 24 bits.
 func TestPickIsAlwaysAllowed(t *testing.T) {
+	racing.Alone(t)
 	for _, name := range Names() {
 		t.Run(name, func(t *testing.T) {
 			p, clock := policy(t, name, Options{LFULogFactor: 10, LFUDecayMinutes: 1})

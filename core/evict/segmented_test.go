@@ -5,6 +5,8 @@ import (
 	"math"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 // segments makes the policy; its limits are those of a store of so many items that has not evicted yet.
@@ -170,6 +172,7 @@ func (c *crowd) shares() (hot, warm float64) {
 
 // The shares of HOT and WARM are kept whatever they are, from the start and when they are changed.
 func TestSegmentedKeepsTheShares(t *testing.T) {
+	racing.Alone(t)
 	for seed := range uint64(2) {
 		r := rand.New(rand.NewPCG(seed, 5))
 		loose := SegmentTuning{HotShare: 0.2, WarmShare: 0.3, HotFactor: 100, WarmFactor: 100, TempTTL: -1}
@@ -205,6 +208,7 @@ func TestSegmentedKeepsTheFactors(t *testing.T) {
 }
 
 func TestSegmentedClockKeepsItsBitsForLargeStores(t *testing.T) {
+	racing.Alone(t)
 	p, _ := segments(t, 1<<22, DefaultSegments)
 	first := put(p, 0)
 	for range 1 << 22 {

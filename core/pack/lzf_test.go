@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 // lzfSample is a text of n bytes that repeats itself more or less.
@@ -24,6 +26,7 @@ func lzfSample(r *rand.Rand, n int) string {
 }
 
 func TestLZFThereAndBack(t *testing.T) {
+	racing.Alone(t)
 	r := rand.New(rand.NewPCG(8, 1))
 	var q Squeezer
 	squeezed := 0

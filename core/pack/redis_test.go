@@ -16,6 +16,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cachesrv/cachesrv/core/racing"
 	"github.com/cachesrv/cachesrv/e2e/harness"
 )
 
@@ -227,6 +228,7 @@ func same(t *testing.T, what string, got, want []byte) {
 }
 
 func TestRedisHashBytes(t *testing.T) {
+	racing.Alone(t)
 	s := startRedis(t, "no")
 	s.must("CONFIG", "SET", "hash-max-listpack-value", "100000", "hash-max-listpack-entries", "100000")
 	r := rand.New(rand.NewPCG(1, 1))
@@ -266,6 +268,7 @@ func TestRedisHashBytes(t *testing.T) {
 }
 
 func TestRedisListBytes(t *testing.T) {
+	racing.Alone(t)
 	s := startRedis(t, "no")
 	s.must("CONFIG", "SET", "list-max-listpack-size", "-5") // nodes up to 64 KB
 	r := rand.New(rand.NewPCG(2, 2))

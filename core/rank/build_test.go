@@ -8,9 +8,11 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core/arena"
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 func TestBuilder(t *testing.T) {
+	racing.Alone(t)
 	sizes := []int{0, 1, 2, leafFill, leafFill + 1, 2 * leafFill, leafFill * innerFill, leafFill*innerFill + 1,
 		leafFill*innerFill*2 + 7, leafFill*innerFill*innerFill + 1}
 	if arena.Debug {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core/arena"
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 func sparse(t *testing.T, pick func(*rand.Rand, int) float64) *twin {
@@ -23,6 +24,7 @@ func sparse(t *testing.T, pick func(*rand.Rand, int) float64) *twin {
 }
 
 func TestCompact(t *testing.T) {
+	racing.Alone(t)
 	for _, kind := range scores[:3] {
 		w := sparse(t, kind.pick)
 		before := w.a.Waste()
@@ -53,6 +55,7 @@ func TestCompact(t *testing.T) {
 }
 
 func TestMove(t *testing.T) {
+	racing.Alone(t)
 	for _, kind := range scores[:3] {
 		w := sparse(t, kind.pick)
 		r := rand.New(rand.NewPCG(9, 9))

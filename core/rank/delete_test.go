@@ -7,9 +7,11 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core/arena"
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 func TestDeleteRange(t *testing.T) {
+	racing.Alone(t)
 	for seed := range uint64(4) {
 		w := newTwin(t)
 		r := rand.New(rand.NewPCG(seed, 6))

@@ -9,9 +9,11 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core/arena"
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 func TestAgainstSlice(t *testing.T) {
+	racing.Alone(t)
 	seeds, steps := uint64(4), 4_000
 	if arena.Debug || testing.Short() {
 		seeds, steps = 2, 3_000
@@ -117,6 +119,7 @@ func TestArenaFull(t *testing.T) {
 
 // TestFill tells how many bytes of nodes an entry takes, by the order in which scores come and change.
 func TestFill(t *testing.T) {
+	racing.Alone(t)
 	const n = 50_000
 	random := func(r *rand.Rand, _ int) float64 { return r.Float64() }
 	for _, kind := range []struct {

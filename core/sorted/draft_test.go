@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 func TestDraft(t *testing.T) {
@@ -39,6 +41,7 @@ func TestDraft(t *testing.T) {
 
 // TestDraftFull ends drafts where the arena ends: nothing may stay behind.
 func TestDraftFull(t *testing.T) {
+	racing.Alone(t)
 	a := newArena(t, 1<<20)
 	w := &twin{t: t}
 	for fill := 2_000; fill < 40_000; fill += 1_000 {

@@ -8,9 +8,11 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core/arena"
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 func TestRandomOperations(t *testing.T) {
+	racing.Alone(t)
 	for n := range uint64(6) {
 		t.Run(fmt.Sprint("seed=", n), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(n, 1))

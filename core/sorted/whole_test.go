@@ -5,6 +5,8 @@ package sorted
 import (
 	"math/rand/v2"
 	"testing"
+
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 // thin fills a set and takes most of it out again, so that spans are sparse.
@@ -23,6 +25,7 @@ func thin(t *testing.T, n uint64) (*twin, *rand.Rand) {
 }
 
 func TestCompact(t *testing.T) {
+	racing.Alone(t)
 	w, _ := thin(t, 1)
 	before := w.a.Waste()
 	w.a.Evacuate(1)
@@ -46,6 +49,7 @@ func TestCompact(t *testing.T) {
 
 // TestCompactMeanwhile changes the set, and then frees it, between the calls.
 func TestCompactMeanwhile(t *testing.T) {
+	racing.Alone(t)
 	w, r := thin(t, 2)
 	for range 5 {
 		w.a.Evacuate(1)
@@ -74,6 +78,7 @@ func TestCompactMeanwhile(t *testing.T) {
 }
 
 func TestClone(t *testing.T) {
+	racing.Alone(t)
 	w, r := thin(t, 3)
 	c, ok := w.set.Clone()
 	w.check(ok, "no memory")

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core/arena"
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 type entry struct {
@@ -401,6 +402,7 @@ func (w *twin) step(grow int) {
 }
 
 func TestStreamAgainstModel(t *testing.T) {
+	racing.Alone(t)
 	steps := 6_000
 	if arena.Debug || testing.Short() {
 		steps = 2_000
@@ -480,6 +482,7 @@ func (w *twin) group(name string) Group {
 }
 
 func TestCompact(t *testing.T) {
+	racing.Alone(t)
 	w := newTwin(t, 1<<30, 6)
 	w.lim.Entries = 8
 	g, m := w.group("g"), w.groups["g"]

@@ -7,6 +7,8 @@ import (
 	"hash/maphash"
 	"slices"
 	"testing"
+
+	"github.com/cachesrv/cachesrv/core/racing"
 )
 
 type sent struct {
@@ -74,6 +76,7 @@ func (w *twin) sameProducers() {
 
 // TestProducersThatStopAreForgotten: a stream has no more producers than are at work, however many come and go.
 func TestProducersThatStopAreForgotten(t *testing.T) {
+	racing.Alone(t)
 	w := newTwin(t, 1<<30, 1)
 	most := 0
 	for i := range 20_000 {
