@@ -97,7 +97,7 @@ tasks:
   diff:
     desc: Compare replies to random commands with the reference servers (CACHESRV_SEED repeats a run, CACHESRV_DIFF_COMMANDS sets the count)
     deps: [build]
-    cmds: ['CACHESRV_SEED=${CACHESRV_SEED:-random} CACHESRV_BIN={{.BIN}} go test -count=1 -v -run Differential ./e2e/diff']
+    cmds: ['CACHESRV_SEED=${CACHESRV_SEED:-random} CACHESRV_DIFF_COMMANDS=${CACHESRV_DIFF_COMMANDS:-200000} CACHESRV_BIN={{.BIN}} go test -count=1 -v -run Differential ./e2e/diff']
 
   soak:
     desc: Run 500 mixed clients for ten minutes, then check that all resources are released
