@@ -71,6 +71,7 @@ var redisLayers = map[string][]string{
 	"command":     {},
 	"scriptstore": {"command"},
 	"introspect":  {"command"},
+	"tenants":     {"command"},
 	"migrate":     {"command"},
 	"snapshot":    {"command", "scriptstore"},
 	"replication": {"command", "scriptstore", "snapshot"},

@@ -26,7 +26,7 @@ var pages = map[string][]string{
 	"docs/configuration.md": {": ok (engine redis)", "\n1073741824\n"},
 	"docs/types.md":         {"\n[16,4]\n", `["Kettle"]`, "\nteapot\n3\nmug\n2\n", "\n14\n250\n", "\n12\nann\n4000000000\nbob\n", "\n19.5\n23\n", "\n63.5\n", "\n0\n20.5\n60000\n23\n"},
 	"docs/search.md":        {"\nParis\nmiss\nmiss\n", "\nWhistling kettle\n", "\naverage\n21\n", "\nalien\narrival\n", "\narrival\n0.96"},
-	"docs/shared-caches.md": {"\ninvalidated 2\n", "\ncart:ada expired with a kettle\n"},
+	"docs/shared-caches.md": {"\ninvalidated 2\n", "\ncart:ada expired with a kettle\n", "shop keys: 100 blog keys: 1\n", "refused: THROTTLED "},
 	"docs/backup.md":        {"\nhello\n"},
 	"docs/service.md":       {"\nhello\n"},
 	"docs/service-costs.md": {"\na month      ", "\nreserved     "},

@@ -26,7 +26,7 @@ type topSection struct {
 	table
 }
 
-var topTitles = map[string]string{"prefixes": "Memory by prefix", "bigkeys": "Largest keys", "hotkeys": "Hot keys", "types": "Memory by type"}
+var topTitles = map[string]string{"prefixes": "Memory by prefix", "bigkeys": "Largest keys", "hotkeys": "Hot keys", "types": "Memory by type", "quotas": "Quotas"}
 
 func (v *visit) top(at backend) (shown, error) {
 	if v.topCommand() == "" {
@@ -82,7 +82,7 @@ func figuresOf(line string) (names, cells []string) {
 		} else {
 			value, line, _ = strings.Cut(rest, " ")
 		}
-		if n, err := strconv.ParseFloat(value, 64); err == nil && name == "bytes" {
+		if n, err := strconv.ParseFloat(value, 64); err == nil && (name == "bytes" || name == "maxmemory") {
 			value = page.Bytes(n)
 		} else if err == nil && name == "keys" {
 			value = page.Count(n)

@@ -32,6 +32,7 @@ func (x *call) readFrame(r binaryRead) {
 	}
 	it := x.tx.Read(0, x.key)
 	x.tx.Looked(x.key, it)
+	x.e.quotas.Looked(x.key.Name, it.Ok())
 	hit, size := it.Ok(), 0
 	if hit {
 		x.wasRead(it)

@@ -36,6 +36,7 @@ func cmdMG(x *call) string {
 		it = x.tx.Read(0, x.key)
 	}
 	x.tx.Looked(x.key, it)
+	x.e.quotas.Looked(x.key.Name, it.Ok())
 	if x.e.prefixes.on.Load() {
 		x.e.prefixes.count(x.key.Name, prefixGet, it.Ok())
 	}

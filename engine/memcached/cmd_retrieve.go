@@ -207,6 +207,7 @@ func (x *call) answerKey(r *retrieval, k core.Key) {
 	x.tx.Lock1(k)
 	it := x.tx.Read(0, k)
 	x.tx.Looked(k, it)
+	x.e.quotas.Looked(k.Name, it.Ok())
 	hit, size := it.Ok(), 0
 	if x.e.watch.wants(watchFetch) {
 		x.watchedFetch(name, it)

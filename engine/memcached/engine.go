@@ -13,6 +13,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/insight"
+	"github.com/cachesrv/cachesrv/engine/internal/quota"
 )
 
 // Version is the memcached whose behaviour this is, as version and stats give it.
@@ -39,6 +40,7 @@ type Engine struct {
 	auth        *auth
 	listeners   []listener // that speak a protocol of their own
 	insight     *insight.Insight
+	quotas      quota.Manager
 	replicas    replicas
 	replica     atomic.Pointer[replica] // the last one, which may have ended; nil: the server has never followed another
 	group       membership
@@ -90,6 +92,7 @@ func New(store *core.Store, conf *config.Settings, log hclog.Logger) (*Engine, e
 		return nil, err
 	}
 	e.recall(store.Warm().Memo)
+	e.quotas.Start(store, conf, log)
 	return e, nil
 }
 
@@ -132,6 +135,7 @@ func (e *Engine) SetCertificates(certs engine.Certificates) { e.certs.Store(&cer
 func (e *Engine) Close() {
 	e.insight.Close()
 	e.invalidator.worker.Close()
+	e.quotas.Close()
 	e.group.end()
 	e.replica.Load().close()
 	e.replicas.close()

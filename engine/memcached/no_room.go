@@ -2,7 +2,10 @@
 
 package memcached
 
-import "github.com/cachesrv/cachesrv/core"
+import (
+	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/internal/quota"
+)
 
 // itemOverhead is an upper estimate of what the store adds to a key and its value.
 const itemOverhead = 64
@@ -10,8 +13,16 @@ const itemOverhead = 64
 // makeRoom makes room for what the request may add to its key. Without room, what stores is turned away; handlers that make an item or
 // a longer number only now and then ask x.full. Nothing is locked.
 func (x *call) makeRoom() bool {
-	x.full = x.tx.MakeRoom(itemOverhead+len(x.key.Name)+len(x.body)) != nil
+	need := itemOverhead + len(x.key.Name) + len(x.body)
+	x.full = x.e.quotas.On() && !x.admitQuota(need) || x.tx.MakeRoom(need) != nil
 	return !x.full
+}
+
+// admitQuota evicts within the key's quota, or refuses the request. A replica's records have no session, and only the
+// primary enforces quotas.
+func (x *call) admitQuota(need int) bool {
+	var room [1]quota.Demand
+	return x.s == nil || x.e.quotas.Admit(x.tx, x.e.quotas.Add(room[:0], 0, x.key.Name, int64(need))) == nil
 }
 
 // turnAway is for a value that is refused before its handler runs; cmd is the command's name in the log of events. Nothing is locked.

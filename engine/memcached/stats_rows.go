@@ -63,6 +63,7 @@ func (e *Engine) Samples(give func(stat.Sample)) {
 	r := e.reading()
 	stat.Samples(generalRows, r, give)
 	stat.Samples(monitoringRows, r, give)
+	e.quotas.Samples(give)
 	tx := e.store.NewTx()
 	if tx.TryEnter() {
 		defer tx.Leave()

@@ -43,6 +43,12 @@ func cmdStatsTop(x *call) string {
 		}
 		x.stat(section+":"+strconv.Itoa(n), line.Figures+name)
 	}
+	if about, quotas := x.e.quotas.Report(); len(quotas) > 0 && len(wanted) > 1 {
+		x.stat("quotas", about)
+		for i, line := range quotas {
+			x.stat("quotas:"+strconv.Itoa(i+1), line)
+		}
+	}
 	return replyEnd
 }
 

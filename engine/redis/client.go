@@ -12,6 +12,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/tenants"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
@@ -52,6 +53,7 @@ type client struct {
 	redacted uint64       // bit n: argument n is a secret; the last bit stands for all arguments from there on
 	multi    *transaction // being collected or run, nil outside
 	track    *tracker     // CLIENT TRACKING, nil without
+	limit    tenants.Session
 	route    clusternode.Session
 	public   public
 
@@ -200,5 +202,6 @@ func (c *client) Closed(*engine.Worker) {
 	c.forsake()
 	c.endMonitor()
 	c.forgetPaused()
+	c.limit.Release()
 	c.untrack()
 }

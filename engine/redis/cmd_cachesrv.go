@@ -10,6 +10,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/keyevents"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/tags"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/tenants"
 )
 
 func cachesrvCommands() []*command.Row {
@@ -18,6 +19,8 @@ func cachesrvCommands() []*command.Row {
 			Syntax: `[section:<PREFIXES | BIGKEYS | HOTKEYS | TYPES>] ["COUNT" count:int]`, Cost: "O(N) with up to 16,384 keys, else O(1)",
 			Tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
 			Sum:  "Reports memory by prefix and type, the largest keys and the hottest keys."},
+		tenants.QuotaRow(),
+		tenants.LimitRow(),
 		{Name: "advise", Arity: 2, Flags: command.Admin | command.NoScript | command.Loading | command.Stale | command.Free, Run: server(cmdCACHESRVADVISE), Since: "7.2.0", Cost: "O(1)",
 			Tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
 			Sum:  "Estimates the hit rate with half and double the memory, and with other policies."},
@@ -61,7 +64,14 @@ func cmdCACHESRVTOP(c *client) error {
 	if s.Err != nil {
 		return s.Err
 	}
-	c.report(c.e.insight.Top(c.Tx, wanted, int(min(count, topMost)), c.e.keyNames()))
+	lines := c.e.insight.Top(c.Tx, wanted, int(min(count, topMost)), c.e.keyNames())
+	if about, quotas := c.e.shared.Quotas.Report(); len(quotas) > 0 && len(wanted) > 1 {
+		lines = append(lines, insight.Line{Section: insight.NoSection, About: true, Figures: "quotas: " + about})
+		for _, q := range quotas {
+			lines = append(lines, insight.Line{Figures: q})
+		}
+	}
+	c.report(lines)
 	return nil
 }
 
@@ -96,6 +106,8 @@ func cmdCACHESRVHELP(c *client) error {
 		"INVALIDATE-PREFIX <prefix>", "    Delete the keys with the prefix in the background.",
 		"TAG <key> <tag> [<tag> ...]", "    Add tags to a key.",
 		"TAGS <key>", "    List the tags of a key.",
+		"LIMIT SET <user> [COMMANDS <n>] [BYTES <n>] [CONNECTIONS <n>] [VALUE-SIZE <bytes>] | DEL <user> | LIST", "    Limit a user; rates are per second.",
+		"QUOTA SET <name> PREFIX <prefix> MAXMEMORY <bytes> [MAXKEYS <n>] [POLICY evict|reject] | DEL <name> | LIST", "    Limit the keys with a prefix.",
 		"TOP [PREFIXES|BIGKEYS|HOTKEYS|TYPES] [COUNT <count>]", "    Report memory use and hot keys, <count> lines per section (default: 10). A line with # describes",
 		"    the section's source data. In other lines the name comes last and extends to the end of the line.")
 	return nil

@@ -142,6 +142,9 @@ func (c *client) mayRun(flags script.Flags, declared bool) (oom bool, err error)
 	if writes && declared && c.e.repl.Group.Unleased(c.e.alert.Load()) {
 		return false, c.e.repl.Group.NotPrimary()
 	}
+	if writes && c.e.shared.Quotas.On() {
+		c.e.shared.Quotas.Admit(c.Tx, nil) // evicts what earlier scripts have written in excess
+	}
 	if writes && c.e.store.MaxMemory() > 0 {
 		oom = c.Tx.MakeRoom(c.estimate(c.Cmd)) != nil
 		if oom && declared && flags&script.AllowOOM == 0 {

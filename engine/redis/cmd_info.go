@@ -164,6 +164,8 @@ func (e *Engine) Samples(give func(stat.Sample)) {
 		}
 	}
 	exporterSamples(r, give)
+	e.shared.Quotas.Samples(give)
+	e.limits.Samples(give)
 	e.insight.Samples(tx, int(e.settings.Int("metrics-prefixes")), r.e.keyNames(), give)
 	give(stat.Sample{Name: "instance_info", Kind: stat.KindGauge, Help: "Always 1, with instance information as labels.", Labels: facts, Value: 1})
 }

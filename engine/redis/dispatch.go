@@ -64,12 +64,14 @@ func (c *client) Feed(w *engine.Worker, in []byte) (taken int) {
 			}
 			if c.waits {
 				c.waits = false
+				c.limit.Done(0)
 				taken += n
 				c.skip, c.skipNext = c.skipNext, false
 			}
 			break
 		}
 		taken += n
+		c.limit.Done(len(w.Out) - mark)
 		if len(c.ahead) > 0 {
 			c.ahead = c.ahead[1:]
 		}
@@ -249,6 +251,11 @@ func (c *client) admit(cmd *command.Row) error {
 	}
 	if alert := c.e.alert.Load(); alert != 0 {
 		if err := c.attend(cmd, alert); err != nil {
+			return err
+		}
+	}
+	if c.e.limits.On() {
+		if err := c.applyLimits(cmd); err != nil || c.parked {
 			return err
 		}
 	}

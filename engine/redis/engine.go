@@ -26,6 +26,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/migrate"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/snapshot"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/tenants"
 	"github.com/cachesrv/cachesrv/engine/redis/latency"
 	"github.com/cachesrv/cachesrv/engine/redis/persistence"
 )
@@ -46,6 +47,7 @@ type Engine struct {
 	server   atomic.Pointer[engine.Server]
 	shared   command.Server // what the families see
 
+	limits     *tenants.Limits
 	users      *acl.Book
 	denials    acl.Log
 	penalties  acl.Penalties
@@ -181,7 +183,11 @@ func newEngine(store *core.Store, settings *config.Settings, log hclog.Logger, f
 	if err := e.openUsers(); err != nil {
 		return e, err
 	}
-	return e, e.shared.Start(e.table.Families)
+	if err := e.shared.Start(e.table.Families); err != nil {
+		return e, err
+	}
+	e.limits = tenants.LimitsOf(&e.shared)
+	return e, nil
 }
 
 // SetFiles says where the data is kept; without it that is the machine's file system. Call it before anything is loaded.

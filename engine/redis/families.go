@@ -13,6 +13,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/migrate"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/tags"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/tenants"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/arrays"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/bitmaps"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/bloom"
@@ -39,6 +40,7 @@ import (
 func families() []command.Family {
 	return []command.Family{
 		serverFamily(),
+		tenants.Family(),
 		generic.Family(),
 		strs.Family(),
 		hashes.Family(),

@@ -135,6 +135,7 @@ func (e *Engine) MustAuthenticate() bool { return e.users.Default.User().Locked(
 
 // become gives the connection a user's rights.
 func (c *client) become(a *acl.Account, authed bool) {
+	c.limit.Release()
 	c.public.user.Store(a)
 	c.authed = authed
 	c.setBit(bitAuthed, authed)

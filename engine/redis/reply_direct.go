@@ -10,6 +10,7 @@ func (c *client) LargeBulk(b []byte) {
 		c.Bulk(b)
 		return
 	}
+	c.limit.Sent(len(b))
 	c.W.Out = resp.AppendBulkHead(c.W.Out, len(b))
 	c.conn.FinishReply(c.W, b, "\r\n")
 }

@@ -14,6 +14,11 @@ func (c *client) makeRoom(cmd *command.Row) error {
 	if !c.Limited() {
 		return nil
 	}
+	if c.e.shared.Quotas.On() {
+		if err := c.admitQuotas(cmd); err != nil || c.e.store.MaxMemory() == 0 {
+			return err
+		}
+	}
 	need := c.estimate(cmd)
 	err := c.Tx.TryMakeRoom(need)
 	if err != nil && errors.Is(err, core.ErrCongested) {

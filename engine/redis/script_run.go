@@ -173,6 +173,9 @@ func (r *runner) admit(cmd *command.Row) error {
 		case cmd.Flags&command.DenyOOM != 0 && r.oom && !r.allowOOM:
 			return command.ErrOOM
 		}
+		if err := r.checkQuotas(cmd); err != nil {
+			return err
+		}
 	}
 	if cmd.Flags&command.Write != 0 && a.Tx.Alone() {
 		if err := a.makeRoom(cmd); err != nil && !r.allowOOM && !r.written.Load() {

@@ -200,6 +200,9 @@ func (t *transaction) execute(c *client) error {
 
 // makeRoom evicts what the writes need, before anything is locked.
 func (t *transaction) makeRoom(c *client) error {
+	if err := t.admitQuotas(c); err != nil {
+		return err
+	}
 	if c.e.store.MaxMemory() <= 0 {
 		return nil
 	}

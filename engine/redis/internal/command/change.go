@@ -2,6 +2,8 @@
 
 package command
 
+import "github.com/cachesrv/cachesrv/engine/internal/quota"
+
 // Changed counts changes of the data; the dispatcher then hands the command to the journal.
 func (c *Context) Changed(n int) { c.Dirty += n }
 
@@ -9,7 +11,7 @@ func (c *Context) Changed(n int) { c.Dirty += n }
 func (c *Context) Record(words ...[]byte) { c.Replaced = words }
 
 // Limited tells whether there is a limit at all, for bounds that cost something.
-func (c *Context) Limited() bool { return c.Server.Store.MaxMemory() > 0 }
+func (c *Context) Limited() bool { return c.Server.Store.MaxMemory() > 0 || c.Server.Quotas.On() }
 
 // Tell hands the journal one of several commands that stand for this one. Call it without words where a change is not
 // for the journal.
@@ -23,6 +25,11 @@ func (c *Context) Tell(words ...[]byte) {
 // Room asks for n bytes, an upper bound of what the command is about to store beyond its own arguments. Call it before
 // anything is changed, and return its error: the dispatcher then evicts and runs the command again.
 func (c *Context) Room(n int64) error {
+	if c.Server.Quotas.On() && n > 0 && c.Cmd != nil && !c.Tx.Replays() && !c.DenyBlocking { // a transaction or script is not cut short
+		if q := quota.Check(c.Demands(nil, c.DB, c.Cmd, c.Args, min(n, 1<<48))); q != nil {
+			return ErrQuota(q)
+		}
+	}
 	if c.Tx.Fits(n) {
 		return nil
 	}

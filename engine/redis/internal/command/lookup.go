@@ -94,6 +94,7 @@ func (c *Context) CountRead(it core.Item, k core.Key) {
 // countHit is CountRead without the event.
 func (c *Context) countHit(it core.Item, k core.Key) {
 	c.Tx.Looked(k, it)
+	c.Server.Quotas.Looked(k.Name, it.Ok())
 	if it.Ok() {
 		c.Lookups.Hits.Add(1)
 	} else {

@@ -12,6 +12,7 @@ import (
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/internal/invalidation"
+	"github.com/cachesrv/cachesrv/engine/internal/quota"
 	"github.com/cachesrv/cachesrv/engine/redis/value"
 )
 
@@ -38,6 +39,7 @@ type Server struct {
 	states []State
 	closed sync.Once
 
+	Quotas        quota.Manager
 	Events        Events
 	ExpiredFields atomic.Int64
 	indexHeap     atomic.Int64 // see CountIndexMemory

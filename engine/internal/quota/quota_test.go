@@ -1,0 +1,130 @@
+// Tests of the accounting against a scan of the store, and of the isolation between tenants.
+
+package quota
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/cachesrv/cachesrv/config"
+	"github.com/cachesrv/cachesrv/core"
+)
+
+type rig struct {
+	Manager
+	t  testing.TB
+	tx *core.Tx
+}
+
+func newRig(t testing.TB, o core.Options) *rig {
+	o.Shards, o.NoActiveSweep = 16, true
+	store, err := core.Open(o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &rig{t: t, tx: store.NewTx()}
+	r.Start(store, config.Defaults(config.Redis), hclog.NewNullLogger())
+	r.tx.Enter()
+	t.Cleanup(func() { r.tx.Abandon(); r.Close(); store.Close() })
+	return r
+}
+
+func (r *rig) define(text string) {
+	list, err := config.ParseQuotas(strings.Fields(text))
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	r.tx.Exclusive(func() { r.Define(r.tx, list) })
+	r.tx.Outside(r.workers.Wait)
+}
+
+// put writes as a dispatcher does.
+func (r *rig) put(db int, name string, size int) {
+	k, need := r.store.Key([]byte(name)), size+len(name)+32
+	if r.Admit(r.tx, r.Add(nil, db, k.Name, int64(need))) != nil || r.tx.MakeRoom(need) != nil {
+		r.t.Fatalf("%s was refused", name)
+	}
+	r.tx.Lock1(k)
+	defer r.tx.Unlock()
+	if err := r.tx.Put(db, k, core.Value{Bytes: make([]byte, size)}); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func (r *rig) compare(when string) {
+	r.t.Helper()
+	want := map[*Quota][2]int64{}
+	for db := range r.store.Databases() {
+		r.tx.Each(db, func(it core.Item) bool {
+			var owner *Quota
+			for _, q := range r.List() { // sorted, so the last match is the longest
+				if strings.HasPrefix(string(it.Name()), q.Prefix) {
+					owner = q
+				}
+			}
+			if owner != nil && !owner.index.has(db, r.store.Key(it.Name()).Hash) {
+				r.t.Errorf("%s: %s is not indexed", when, it.Name())
+			}
+			want[owner] = [2]int64{want[owner][0] + 1, want[owner][1] + (it.Bytes()+unit-1)/unit*unit}
+			return true
+		})
+	}
+	for _, q := range r.List() {
+		if got := [2]int64{q.index.keys.Load(), q.index.bytes.Load()}; got != want[q] {
+			r.t.Errorf("%s: %s has keys and bytes %v, want %v", when, q.Name, got, want[q])
+		}
+	}
+}
+
+func TestUsageFollowsTheStore(t *testing.T) {
+	for _, slotted := range []bool{false, true} {
+		r, random := newRig(t, core.Options{Databases: 2, Slots: slotted}), rand.New(rand.NewPCG(1, 2))
+		for _, text := range []string{
+			"a PREFIX a MAXMEMORY 1gb", "a PREFIX a MAXMEMORY 1gb ab PREFIX ab: MAXMEMORY 9kb b PREFIX b MAXMEMORY 1gb MAXKEYS 20",
+			"a PREFIX a MAXMEMORY 1gb ac PREFIX ac MAXMEMORY 1gb", "other PREFIX ab MAXMEMORY 20kb",
+		} {
+			r.define(text)
+			r.compare("after " + text)
+			for range 1500 {
+				name := fmt.Sprint([]string{"a", "ab", "ab:", "ac", "b", "c"}[random.IntN(6)], random.IntN(200))
+				r.put(random.IntN(2), name, random.IntN(300))
+			}
+			r.compare("after writes with " + text)
+			r.tx.Exclusive(func() {
+				if slotted {
+					var slots core.Slots
+					slots.Add(0, 5000)
+					r.tx.DropSlots(&slots, true)
+				} else {
+					r.tx.Swap(0, 1)
+				}
+			})
+			r.compare("after a swap or a drop with " + text)
+		}
+		if r.define(""); r.On() || r.store.Memory().Derived != 0 {
+			t.Errorf("%d bytes of indexes are left", r.store.Memory().Derived)
+		}
+	}
+}
+
+func TestFloodEvictsOnlyItsOwnKeys(t *testing.T) {
+	r := newRig(t, core.Options{MaxMemory: 2 << 20, Policy: "allkeys-lru"})
+	r.define("flood PREFIX flood: MAXMEMORY 400kb quiet PREFIX quiet: MAXMEMORY 1mb")
+	for i := range 500 {
+		r.put(0, fmt.Sprint("quiet:", i), 1000)
+	}
+	flood, quiet := r.List()[0], r.List()[1]
+	for i := range 4096 { // ten times the quota, twice maxmemory
+		if r.put(0, fmt.Sprint("flood:", i), 1000); flood.index.bytes.Load() > flood.MaxMemory+256 {
+			t.Fatalf("%d bytes used", flood.index.bytes.Load())
+		}
+	}
+	if n := quiet.index.keys.Load(); n != 500 || flood.evicted.Load()+flood.index.keys.Load() != 4096 {
+		t.Errorf("%d of 500 keys are left after %d evictions", n, flood.evicted.Load())
+	}
+	r.compare("after the flood")
+}

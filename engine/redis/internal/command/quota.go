@@ -1,0 +1,46 @@
+// What requests demand of memory quotas.
+
+package command
+
+import "github.com/cachesrv/cachesrv/engine/internal/quota"
+
+// keyOverhead is about what the store adds to a key and its value.
+const keyOverhead = 32
+
+// Demands adds what a request may store to list. Each key that it writes is charged with the arguments up to the next
+// key, or with all of them if it is the only one, and with extra bytes. A migration is never refused.
+func (c *Context) Demands(list []quota.Demand, db int, cmd *Row, args [][]byte, extra int64) []quota.Demand {
+	if cmd.Flags&(DenyOOM|Asking) != DenyOOM {
+		return list
+	}
+	add := func(key, end int) {
+		n := extra + keyOverhead
+		for _, a := range args[key:max(end, key+1)] {
+			n += int64(len(a))
+		}
+		list = c.Server.Quotas.Add(list, db, args[key], n)
+	}
+	written := cmd.Single
+	if written == 0 {
+		for walk := cmd.WalkKeys(args); walk.Next(); {
+			if written > 0 {
+				add(written, walk.Arg)
+			}
+			if written = 0; walk.Access(args)&(Inserts|Updates) != 0 {
+				written = walk.Arg
+			}
+		}
+	}
+	if written > 0 {
+		add(written, len(args))
+	}
+	return list
+}
+
+// ErrQuota is the refusal by a quota, or nil for none.
+func ErrQuota(q *quota.Quota) error {
+	if q == nil {
+		return nil
+	}
+	return Errorf("OOM command not allowed: quota '%s' is exceeded", q.Name)
+}
