@@ -21,7 +21,7 @@ type rig struct {
 }
 
 func newRig(t testing.TB, o core.Options) *rig {
-	o.Shards, o.NoActiveSweep = 16, true
+	o.Shards, o.NoActiveSweep = 128, true
 	store, err := core.Open(o)
 	if err != nil {
 		t.Fatal(err)

@@ -2,8 +2,6 @@
 
 package command
 
-import "github.com/cachesrv/cachesrv/engine/internal/quota"
-
 // Changed counts changes of the data; the dispatcher then hands the command to the journal.
 func (c *Context) Changed(n int) { c.Dirty += n }
 
@@ -25,10 +23,8 @@ func (c *Context) Tell(words ...[]byte) {
 // Room asks for n bytes, an upper bound of what the command is about to store beyond its own arguments. Call it before
 // anything is changed, and return its error: the dispatcher then evicts and runs the command again.
 func (c *Context) Room(n int64) error {
-	if c.Server.Quotas.On() && n > 0 && c.Cmd != nil && !c.Tx.Replays() && !c.DenyBlocking { // a transaction or script is not cut short
-		if q := quota.Check(c.Demands(nil, c.DB, c.Cmd, c.Args, min(n, 1<<48))); q != nil {
-			return ErrQuota(q)
-		}
+	if err := c.QuotaRoom(n); err != nil {
+		return err
 	}
 	if c.Tx.Fits(n) {
 		return nil

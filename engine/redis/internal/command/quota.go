@@ -37,6 +37,15 @@ func (c *Context) Demands(list []quota.Demand, db int, cmd *Row, args [][]byte, 
 	return list
 }
 
+// QuotaRoom is the part of Room that quotas decide. It refuses nothing once the command has changed something, or
+// inside a transaction or script, which must not be cut short.
+func (c *Context) QuotaRoom(n int64) error {
+	if !c.Server.Quotas.On() || n <= 0 || c.Dirty > 0 || c.DenyBlocking || c.Tx.Replays() {
+		return nil
+	}
+	return ErrQuota(quota.Check(c.Demands(nil, c.DB, c.Cmd, c.Args, min(n, 1<<40))))
+}
+
 // ErrQuota is the refusal by a quota, or nil for none.
 func ErrQuota(q *quota.Quota) error {
 	if q == nil {

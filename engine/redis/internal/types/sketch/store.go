@@ -32,6 +32,9 @@ const MaxChunk = 16 << 20
 // return the error, so that the dispatcher can evict and run the command again.
 func Room(c *command.Context, old, size int) error {
 	growth, limit := int64(size-old), c.Server.Store.MaxMemory()
+	if err := c.QuotaRoom(growth); err != nil {
+		return err
+	}
 	switch {
 	case growth <= 0 || c.Tx.Fits(growth):
 		return nil
