@@ -34,7 +34,7 @@ command -v ip >/dev/null || missing+=(iproute2)
 command -v dnsmasq >/dev/null || missing+=(dnsmasq-base)
 command -v rpm >/dev/null || missing+=(rpm)
 command -v logrotate >/dev/null || missing+=(logrotate)
-command -v chromium >/dev/null || missing+=(chromium)
+command -v chromium-headless-shell >/dev/null || missing+=(chromium-headless-shell)
 # Debian 12 does not have this one, and conda-forge does.
 command -v valkey-server >/dev/null || command -v micromamba >/dev/null || missing+=(valkey-server)
 

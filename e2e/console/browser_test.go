@@ -1,3 +1,5 @@
+//go:build linux
+
 // A browser without a window: one for all tests, steered by the DevTools protocol.
 
 package console
@@ -12,6 +14,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -26,6 +29,8 @@ type browser struct {
 	conn    *websocket.Conn
 	last    atomic.Int64
 	session string
+	arrived bool            // a new page has replaced the one that leave started on
+	loaded  bool            // and it has finished loading
 	asked   []string        // what the page has asked by confirm; the answer is always yes
 	wrong   []string        // what the page's own log complains about
 	sent    map[string]bool // the forms that pages have shown, and whether they have been sent
@@ -43,14 +48,19 @@ type message struct {
 	} `json:"error,omitempty"`
 }
 
-// browse starts chromium, which ends with the test.
+// browse starts Chromium, which ends with the test. It is the headless shell, because the full browser spends most of
+// its CPU time on its own user interface, even without a window.
 func browse(t testing.TB) *browser {
 	t.Helper()
 	args := []string{"--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync",
 		"--disable-extensions", "--hide-scrollbars", "--remote-debugging-port=0", "--remote-allow-origins=*",
 		"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost", // it must not call its maker's services
 		// These start processes or do work for every page, and the tests need none of them.
-		"--disable-features=BackForwardCache,RenderDocument,SpareRendererForSitePerProcess,AutofillServerCommunication,OptimizationHints,PaintHolding,Translate"}
+		"--disable-features=BackForwardCache,RenderDocument,SpareRendererForSitePerProcess,AutofillServerCommunication,OptimizationHints,PaintHolding,Translate",
+		"--single-process", "--no-zygote"}
+	if os.Getenv("PICTURES") == "" { // pages are laid out, but painted only on request
+		args = append(args, "--enable-begin-frame-control", "--run-all-compositor-stages-before-draw")
+	}
 	if os.Geteuid() == 0 {
 		args = append(args, "--no-sandbox") // it does not start as root otherwise
 	}
@@ -58,13 +68,14 @@ func browse(t testing.TB) *browser {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(harness.Need(t, "chromium"), append(args, "--user-data-dir="+dir, "about:blank")...)
+	cmd := exec.Command(harness.Need(t, "chromium-headless-shell"), append(args, "--user-data-dir="+dir)...)
 	cmd.Env = append(os.Environ(), "TZ=UTC", "LANG=C.UTF-8")
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // the command is a script, and the browser its child
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		late := time.AfterFunc(10*time.Second, func() { cmd.Process.Kill() }) // it was asked to end by itself, below
+		late := time.AfterFunc(10*time.Second, func() { syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }) // it was asked to end by itself, below
 		cmd.Wait()
 		late.Stop()
 		harness.Eventually(t, harness.Patience, "the browser's files are gone", func() (bool, string) {
@@ -99,7 +110,17 @@ func browse(t testing.TB) *browser {
 	for _, domain := range []string{"Page", "Runtime", "Log"} {
 		b.call(domain+".enable", nil, nil)
 	}
+	b.call("Page.addScriptToEvaluateOnNewDocument", map[string]any{"source": manualIntervals}, nil)
 	return b
+}
+
+// manualIntervals stops the periodic refresh of pages, which could replace a button between two steps of a test.
+const manualIntervals = "window.intervals = []; window.setInterval = run => intervals.push(run)"
+
+// refresh runs the page's periodic refresh once, and waits for it.
+func (b *browser) refresh() {
+	b.Helper()
+	b.eval("Promise.all(intervals.map(run => run()))")
 }
 
 // call runs a method and reads its result into to.
@@ -145,6 +166,10 @@ func (b *browser) event(m message) error {
 		return err
 	}
 	switch m.Method {
+	case "Page.frameNavigated":
+		b.arrived = !strings.Contains(string(text), `"about:blank"`) // the events of the first, empty page may come late
+	case "Page.loadEventFired":
+		b.loaded = b.arrived
 	case "Page.javascriptDialogOpening":
 		b.asked = append(b.asked, string(text))
 		return websocket.JSON.Send(b.conn, message{ID: b.last.Add(1), Session: b.session, Method: "Page.handleJavaScriptDialog", Params: map[string]any{"accept": true}})
@@ -195,19 +220,24 @@ func (b *browser) open(url string) {
 // leave does what brings another page, and waits until that is there.
 func (b *browser) leave(by func()) {
 	b.Helper()
-	b.eval("window.old = true")
-	by()
-	b.until("!window.old && document.readyState == 'complete'")
+	b.arrived, b.loaded = false, false
+	for by(); !b.loaded; { // the deadline of the last call limits the wait
+		var m message
+		err := websocket.JSON.Receive(b.conn, &m)
+		if err == nil {
+			err = b.event(m)
+		}
+		if err != nil {
+			b.Fatal("no page has loaded:", err)
+		}
+	}
 	b.inspect()
 }
 
-// until waits for an expression to be true. While a page goes and another comes, there may be nobody to ask.
+// until waits for an expression to be true in the current page. The page polls, which costs less than asking it.
 func (b *browser) until(expression string) {
 	b.Helper()
-	harness.Eventually(b, harness.Patience, expression, func() (bool, string) {
-		got, err := b.tryEval(expression)
-		return got == "true", fmt.Sprint(got, err)
-	})
+	b.eval("(async () => { while (!(" + expression + ")) await new Promise(next => setTimeout(next, 40)) })()")
 }
 
 // text is what a reader sees.
@@ -227,7 +257,10 @@ func (b *browser) press(selector string) {
 	if form := b.eval(fmt.Sprintf("(e => e.form ? %s(e) : '')(document.querySelector(%q))", formKind, selector)); form != "" {
 		b.sent[form] = true
 	}
-	b.leave(func() { b.eval(fmt.Sprintf("document.querySelector(%q).click()", selector)) })
+	// The click follows the reply, which a navigation could otherwise cancel.
+	b.leave(func() {
+		b.eval(fmt.Sprintf("(e => setTimeout(() => e.click()))(document.querySelector(%q))", selector))
+	})
 }
 
 // size sets the window and whether its user likes it dark.

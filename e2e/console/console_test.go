@@ -1,3 +1,5 @@
+//go:build linux
+
 // Every page and every form of a server's console, as a person uses them.
 
 package console
@@ -195,7 +197,12 @@ func testRedis(b *browser) {
 func testCharts(b *browser, at string) {
 	b.size(1280, 800, false)
 	b.open(at)
-	b.until("!!document.querySelector('.plot text')") // it needs two points, and the page refreshes
+	if !harness.Poll(harness.Patience, time.Second, func() bool { // a chart needs two points
+		b.refresh()
+		return b.eval("!!document.querySelector('.plot text')") == "true"
+	}) {
+		b.Fatal("no chart has a time axis:\n", b.text())
+	}
 	b.sees("Hit rate\n\nNo data yet")
 	center := strings.Fields(b.eval("(r => `${r.x + r.width / 2} ${r.y + r.height / 2}`)(document.querySelector('.plot').getBoundingClientRect())"))
 	b.call("Input.dispatchMouseEvent", map[string]any{"type": "mouseMoved", "x": json.Number(center[0]), "y": json.Number(center[1])}, nil)

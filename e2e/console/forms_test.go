@@ -1,3 +1,5 @@
+//go:build linux
+
 // Sending forms, and the checks that every page gets.
 
 package console
@@ -7,7 +9,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -102,12 +103,6 @@ func (b *browser) follow(link string) {
 	b.Helper()
 	b.markElement("main a", link)
 	b.press("#marked")
-}
-
-// shows waits until the page shows a text without being reloaded.
-func (b *browser) shows(text string) {
-	b.Helper()
-	b.until("document.body.innerText.includes(" + strconv.Quote(text) + ")")
 }
 
 // search types into the search box, and waits until one text is shown and another is not.

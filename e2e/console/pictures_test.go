@@ -1,3 +1,5 @@
+//go:build linux
+
 // Pictures of all pages, for people to look at.
 
 package console

@@ -111,7 +111,6 @@ func (s *service) shell(script string) string {
 func (s *service) snippet(title string) string {
 	s.Helper()
 	find := fmt.Sprintf("[...document.querySelectorAll('.snippet')].find(s => s.textContent.startsWith(%q))", title)
-	s.until("!!" + find)
 	return s.eval(find + ".querySelector('pre').textContent")
 }
 
@@ -149,7 +148,7 @@ func (s *service) poll(path string, wanted func(html []byte) bool) {
 		request.AddCookie(&http.Cookie{Name: c.Name, Value: c.Value})
 	}
 	client, html := http.Client{Timeout: harness.Patience}, []byte(nil)
-	if !harness.Poll(harness.Patience, 100*time.Millisecond, func() bool {
+	if !harness.Poll(harness.Patience, 200*time.Millisecond, func() bool {
 		response, err := client.Do(request)
 		if err != nil {
 			s.Fatal(err)
@@ -254,8 +253,8 @@ func (s *service) creation() {
 	s.sees("64 MB", "--replication-group-id shop", "--multi-az-enabled", "--security-group-ids "+s.securityGroup, `--auth-token "$CACHE_PASSWORD"`)
 	s.send("Create cache", "Save the password now")
 	_, s.password, _ = strings.Cut(s.snippet("Password"), "=")
-	s.snippet("Shell") // it appears when the cache is ready
 	s.settled("shop")
+	s.refresh() // the snippets appear when the cache is ready
 	s.runs("Shell", "PONG")
 	s.runs("Python", "True")
 	if got := s.shell(strings.Replace(s.snippet("Shell"), "REDISCLI_AUTH", "UNUSED", 1)); !strings.Contains(got, "NOAUTH") {
@@ -456,6 +455,9 @@ func (s *service) readOnly() {
 }
 
 func (s *service) deletion() {
+	s.tab("pages", "scaling") // not earlier: the costs need a node type without a price
+	s.asks("Change node type", started, "CacheNodeType=cache.own.small")
+	s.await(cachePath("pages")+"&past=none", "<dt>Node type</dt><dd>cache.own.small")
 	for _, id := range []string{"pages", "shop"} {
 		s.tab(id, "settings")
 		if id == "pages" {
