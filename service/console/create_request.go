@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/cachesrv/cachesrv/engine/console/page"
 )
@@ -147,10 +148,17 @@ func (c *creation) review(r *http.Request) {
 
 var shellWord = regexp.MustCompile(`^[A-Za-z0-9_./:-]+$`)
 
-// shellQuote makes s one word of a POSIX shell.
+// shellQuote makes s one word of a POSIX shell. It replaces control characters: a link can preset the form, and a
+// terminal would act on a pasted Ctrl-C or Ctrl-U before the shell sees the quotes.
 func shellQuote(s string) string {
 	if shellWord.MatchString(s) {
 		return s
 	}
+	s = strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return ' '
+		}
+		return r
+	}, s)
 	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }
