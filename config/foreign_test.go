@@ -15,7 +15,7 @@ func TestLinesOfOtherServers(t *testing.T) {
 	for server, text := range map[string]string{
 		"redis 2.8":  "list-max-ziplist-entries 512\nlist-max-ziplist-value 64\n",
 		"redis 6.2":  "lua-replicate-commands yes\ngopher-enabled no\n",
-		"redis 8":    "hide-user-data-from-log yes\nrepl-rdb-channel no\nloadmodule ./redisearch.so\nsearch-timeout 500\nbf-error-rate 0.01\n",
+		"redis 8":    "hide-user-data-from-log yes\nrepl-rdb-channel no\nloadmodule ./redisearch.so\nsearch-workers 4\nbf-error-rate 0.01\n",
 		"valkey 8":   "hide-user-data-from-log yes\ndual-channel-replication-enabled no\n",
 		"valkey 9":   "rdb-version-check strict\nlog-format legacy\ncluster-databases 1\ncluster-config-save-behavior sync\ntls-auto-reload-interval 60\ncommandlog-execution-slower-than 5\ncommandlog-reply-larger-than 1048576\nloglevel nothing\n",
 		"KeyDB":      "server-threads 2\nreplica-weighting-factor 2\nactive-client-balancing yes\n",
@@ -48,7 +48,7 @@ func TestLinesOfOtherServers(t *testing.T) {
 			}
 		}
 	}
-	for _, text := range []string{"hide-user-data-from-logs yes\n", "search-timeout 500\n", "max.memory 1gb\n"} {
+	for _, text := range []string{"hide-user-data-from-logs yes\n", "search-workers 4\n", "max.memory 1gb\n"} {
 		if _, err := (&Plan{File: write(t, "c.conf", text)}).Load(); err == nil || !strings.Contains(err.Error(), "c.conf:1: ") {
 			t.Errorf("%q: %v", text, err)
 		}
