@@ -96,19 +96,24 @@ func (g *grouping) add(row Row, i int) error {
 func (g *grouping) accumulate(row Row) error {
 	g.key = g.key[:0]
 	for _, v := range g.values {
-		g.key = v.AppendKey(g.key)
+		if g.key = v.AppendKey(g.key); len(g.key) > g.p.MaxBytes {
+			return g.p.charge(len(g.key))
+		}
 	}
-	grown := 0
 	found := g.byKey[string(g.key)]
 	if found == nil {
 		found = &group{slices.Clone(g.values), make([]accumulator, len(g.reducers))}
 		g.byKey[string(g.key)], g.groups = found, append(g.groups, found)
-		grown = Row{Values: g.values}.Bytes() + len(g.key) + accumulatorBytes*(1+len(g.reducers))
+		if err := g.p.charge(Row{Values: g.values}.Bytes() + len(g.key) + accumulatorBytes*(1+len(g.reducers))); err != nil {
+			return err
+		}
 	}
 	for i := range g.reducers {
-		grown += g.reducers[i].add(&found.states[i], row)
+		if err := g.p.charge(g.reducers[i].add(&found.states[i], row)); err != nil {
+			return err
+		}
 	}
-	return g.p.charge(grown)
+	return nil
 }
 
 func (g *grouping) flush(next func(Row) error) error {

@@ -12,10 +12,26 @@ import (
 var errNotNumber = errors.New("Could not convert value to a number") //nolint:staticcheck // wire text
 
 // Eval computes the expression for a row. Columns past its end are absent. Arithmetic on a null gives null.
-func (e *Expr) Eval(row []Value) (Value, error) {
+func (e *Expr) Eval(row []Value) (Value, error) { return e.eval(row, 0) }
+
+// maxHeld bounds the bytes of the computed operands that wait for their operator or function.
+const maxHeld = 4 * MaxString
+
+var errHeld = fmt.Errorf("the operands of an expression are larger than %d bytes", maxHeld)
+
+// allocated is the memory that the evaluation of e has taken for its value v.
+func (e *Expr) allocated(v Value) int {
+	if e.function == nil {
+		return 0
+	}
+	return v.Bytes()
+}
+
+// eval is Eval while the enclosing expressions keep operands of held bytes.
+func (e *Expr) eval(row []Value, held int) (Value, error) {
 	switch {
 	case e.function != nil:
-		return e.call(row)
+		return e.call(row, held)
 	case e.op != "":
 	case e.column < 0:
 		return e.constant, nil
@@ -24,7 +40,7 @@ func (e *Expr) Eval(row []Value) (Value, error) {
 	default:
 		return Value{}, nil
 	}
-	a, err := e.args[0].Eval(row)
+	a, err := e.args[0].eval(row, held)
 	switch {
 	case err != nil:
 		return null, err
@@ -33,7 +49,7 @@ func (e *Expr) Eval(row []Value) (Value, error) {
 	case e.op == "&&" && !a.True(), e.op == "||" && a.True():
 		return boolean(a.True()), nil
 	}
-	b, err := e.args[1].Eval(row)
+	b, err := e.args[1].eval(row, held+e.args[0].allocated(a))
 	if err != nil {
 		return null, err
 	}
@@ -102,24 +118,28 @@ func arithmetic(op string, a, b Value) (Value, error) {
 	return Num(math.Mod(x, y)), nil
 }
 
-func (e *Expr) call(row []Value) (Value, error) {
+func (e *Expr) call(row []Value, held int) (Value, error) {
+	if held > maxHeld {
+		return null, errHeld
+	}
 	f := e.function
 	if f.name == "case" { // evaluates only one branch
-		condition, err := e.args[0].Eval(row)
+		condition, err := e.args[0].eval(row, held)
 		if err != nil {
 			return null, err
 		}
 		if condition.True() {
-			return e.args[1].Eval(row)
+			return e.args[1].eval(row, held)
 		}
-		return e.args[2].Eval(row)
+		return e.args[2].eval(row, held)
 	}
 	args := make([]Value, len(e.args))
 	for i, arg := range e.args {
 		var err error
-		if args[i], err = arg.Eval(row); err != nil {
+		if args[i], err = arg.eval(row, held); err != nil {
 			return null, err
 		}
+		held += arg.allocated(args[i])
 		if f.strings>>i&1 != 0 && args[i].IsNull() {
 			return null, nil
 		}

@@ -76,6 +76,24 @@ func TestEval(t *testing.T) {
 	}
 }
 
+func TestOperandsAreLimited(t *testing.T) {
+	row := []Value{Str(strings.Repeat("x", MaxString))}
+	for s, want := range map[string]error{
+		"format(''" + strings.Repeat(", @b", 8) + ")":                               nil,
+		"format(''" + strings.Repeat(", to_str(@b)", 8) + ")":                       errHeld,
+		strings.Repeat("format('', to_str(@b), ", 8) + "1" + strings.Repeat(")", 8): errHeld,
+		strings.Repeat("to_str(@b) == (", 8) + "1" + strings.Repeat(")", 8):         errHeld,
+	} {
+		e, err := Parse(s, nil, func(string) (int, error) { return 0, nil })
+		if err == nil {
+			_, err = e.Eval(row)
+		}
+		if !errors.Is(err, want) {
+			t.Errorf("%s: got %v, want %v", s, err, want)
+		}
+	}
+}
+
 func FuzzEval(f *testing.F) {
 	for s := range evalCases {
 		f.Add(s[:min(len(s), 100)])

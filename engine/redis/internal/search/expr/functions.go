@@ -119,7 +119,8 @@ func substr(a []Value) (Value, error) {
 	if length < 0 {
 		length = max(size-offset+length, 0)
 	}
-	return Str(a[0].Str[int(offset):int(min(offset+length, size))]), nil
+	// A copy, because a part would keep the whole string in memory but count only as itself.
+	return Str(strings.Clone(a[0].Str[int(offset):int(min(offset+length, size))])), nil
 }
 
 // format replaces each %s with the next argument.
@@ -162,7 +163,7 @@ func split(a []Value) (Value, error) {
 	var parts []Value
 	for part := range strings.FieldsFuncSeq(a[0].Str, func(r rune) bool { return strings.ContainsRune(separators, r) }) {
 		if part = strings.Trim(part, trimmed); part != "" {
-			parts = append(parts, Str(part))
+			parts = append(parts, Str(strings.Clone(part))) // as in substr
 		}
 		if len(parts)*null.Bytes() > MaxString {
 			return null, errTooLong

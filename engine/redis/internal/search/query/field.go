@@ -18,7 +18,7 @@ var (
 // field parses a clause that starts with @.
 func (p *parser) field() *Node {
 	n := p.node(InFields)
-	p.at++
+	p.need("@")
 	n.Field = p.word()
 	if p.dialect > 1 {
 		if comparison := p.comparison(n); comparison != nil {

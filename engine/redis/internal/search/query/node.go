@@ -11,6 +11,9 @@ const (
 	MaxDepth   = 128     // nested groups, negations and field selectors
 	MaxNodes   = 1 << 16 // words, tags and other clauses
 	MaxPattern = 256     // bytes of a fuzzy word or wildcard pattern, which is compared with every word of an index
+
+	// MaxRepeated bounds the bytes that parameters substitute beyond their own length. A plan has a copy for each use.
+	MaxRepeated = 16 << 20
 )
 
 // Kind is the type of a Node.

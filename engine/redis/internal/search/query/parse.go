@@ -12,6 +12,7 @@ import (
 var (
 	errTooDeep  = fmt.Errorf("the query is nested more than %d levels deep", MaxDepth)
 	errTooLarge = fmt.Errorf("the query has more than %d clauses", MaxNodes)
+	errRepeated = fmt.Errorf("repeated parameters add more than %d bytes to the query", MaxRepeated)
 	errPattern  = fmt.Errorf("a fuzzy word or wildcard pattern is longer than %d bytes", MaxPattern)
 )
 
@@ -21,6 +22,9 @@ var (
 // In dialect 1, a run of words is one clause, and union binds more tightly than intersection.
 func Parse(s string, dialect int, params map[string]string) (*Node, error) {
 	p := &parser{s: s, dialect: dialect, params: params}
+	for _, value := range params {
+		p.repeated -= len(value)
+	}
 	if p.peek(); p.at == len(s) {
 		return nil, nil
 	}
@@ -147,7 +151,7 @@ func (p *parser) term() *Node {
 		n.Text = p.pattern(p.wordOrParameter())
 		p.need("%%%"[:n.Distance])
 	case c == '*':
-		p.at++
+		p.need("*")
 		if !p.atWord() && p.byteAt(0) != '$' {
 			if n.Kind = All; p.dialect < 2 && p.depth > 1 {
 				p.expected("a word after *")

@@ -94,6 +94,34 @@ func TestLimits(t *testing.T) {
 	}
 }
 
+func TestAnyClauseCanExceedTheLimit(t *testing.T) {
+	texts := []string{"@f:x", "*", "*a*", "@f:{*a}", "%a%", "w'a'", "$p"}
+	for _, c := range parseCases {
+		texts = append(texts, c[0])
+	}
+	for _, text := range texts {
+		for room := range 8 {
+			p := &parser{s: text, dialect: 2, params: params, nodes: MaxNodes - room}
+			if p.expression(); p.at > len(text) || p.nodes > MaxNodes && p.err == nil {
+				t.Errorf("%s with room for %d clauses: offset %d, error %v", text, room, p.at, p.err)
+			}
+		}
+	}
+}
+
+func TestRepeatedParameters(t *testing.T) {
+	large := map[string]string{"p": strings.Repeat("A", MaxRepeated/16)}
+	for text, want := range map[string]error{
+		strings.Repeat("$p ", 17):                 nil,
+		strings.Repeat("$p ", 18):                 errRepeated,
+		"@t:{" + strings.Repeat("$p|", 18) + "a}": errRepeated,
+	} {
+		if _, err := Parse(text, 2, large); err != want { //nolint:errorlint // they are not wrapped
+			t.Errorf("%s: got %v, want %v", text, err, want)
+		}
+	}
+}
+
 func FuzzParse(f *testing.F) {
 	for _, c := range parseCases {
 		f.Add(c[0])

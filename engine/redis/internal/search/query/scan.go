@@ -20,6 +20,8 @@ type parser struct {
 	depth   int
 	nodes   int
 	err     error
+
+	repeated int // bytes that parameters have substituted, less the length of all parameters
 }
 
 func (p *parser) fail(err error) {
@@ -161,6 +163,10 @@ func (p *parser) lookUp(name string) string {
 	value, ok := p.params[name]
 	if !ok {
 		p.fail(fmt.Errorf("No such parameter `%.64s`", name)) //nolint:staticcheck // wire text
+	}
+	if p.repeated += len(value); p.repeated > MaxRepeated {
+		p.fail(errRepeated)
+		return ""
 	}
 	return value
 }
