@@ -57,12 +57,31 @@ func TestSearch(t *testing.T) {
 	}
 
 	for _, n := range s.nodes {
-		tell(t, n, words("ACL SETUSER few on >word +@all ~k?")...)
+		tell(t, n, words("ACL SETUSER few on >word +@all ~k?", "(+ttl ~*)")...)
 	}
 	few := redis.NewClient(&redis.Options{Addr: s.nodes[0].Addr, Username: "few", Password: "word", Protocol: 2, ReadTimeout: harness.Patience})
 	defer few.Close()
 	if got, err := few.Do(t.Context(), words("FT.SEARCH i * LIMIT 0 0")...).Result(); fmt.Sprint(got) != "[10]" {
 		t.Errorf("a user with ten keys gets %v, %v", got, err)
+	}
+
+	// The calls between shards need no client password.
+	var locked []*redis.Client
+	for _, n := range s.nodes {
+		tell(t, n, words("CONFIG SET requirepass word")...)
+		c := redis.NewClient(&redis.Options{Addr: n.Addr, Password: "word", Protocol: 2, ReadTimeout: harness.Patience})
+		t.Cleanup(func() { _ = c.Close() })
+		locked = append(locked, c)
+	}
+	for c, count := range map[*redis.Client]string{locked[1]: "[60]", few: "[10]"} {
+		if got, err := c.Do(t.Context(), words("FT.SEARCH i * LIMIT 0 0")...).Result(); fmt.Sprint(got) != count {
+			t.Errorf("with a password: got %v, %v, want %s", got, err, count)
+		}
+	}
+	for _, c := range locked {
+		if err := c.ConfigSet(t.Context(), "requirepass", "").Err(); err != nil {
+			t.Fatal(err)
+		}
 	}
 
 	// A shard that joins later gets the definition with the first query, and no query misses or repeats a moving key.

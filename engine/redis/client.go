@@ -72,6 +72,8 @@ type client struct {
 	overdrawn bool // the current write was admitted though no room could be made for it
 	bundled   bool // the journal has got a MULTI for the current command and what observers attach to it
 	writesKey bool // inside WriteKey
+
+	calledFor *callOrigin // only in a call from another shard on behalf of a user
 }
 
 // init makes c a client of the engine.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/pack"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
@@ -77,6 +78,70 @@ func TestSnapshotsWithIndexesNeedNoModule(t *testing.T) {
 	if want := "cachesrv-state-index:i cachesrv-derived-graph:i"; err != nil || summary.ModuleRecords > 0 || strings.Join(names, " ") != want {
 		t.Errorf("got %v, %d module records, and the fields %q", err, summary.ModuleRecords, names)
 	}
+}
+
+func TestFieldsNamedLikeOptionsSurviveSnapshots(t *testing.T) {
+	r := newRig(t, core.Options{})
+	c := r.client()
+	c.must("FT.CREATE", "i", "SCHEMA", "title", "TEXT")
+	for _, field := range []string{"weight TEXT", "nostem TEXT", "phonetic TAG", "separator TAG", "sortable NUMERIC", "unf GEO", "noindex TAG SORTABLE"} {
+		c.must(strings.Fields("FT.ALTER i SCHEMA ADD " + field)...)
+	}
+	c.want("-ERR the name of a field can be mistaken for a keyword; choose another\r\n", strings.Fields("FT.ALTER i SCHEMA ADD as AS text TAG")...)
+	c.must("HSET", "k", "separator", "x", "sortable", "1")
+	loaded, file := newRig(t, core.Options{}), r.snapshot()
+	if err := loaded.e.loadSnapshot(bytes.NewReader(file), int64(len(file))); err != nil {
+		t.Fatal(err)
+	}
+	loaded.client().want("*2\r\n:1\r\n"+bulk("k"), "FT.SEARCH", "i", "@separator:{x} @sortable:[1 1]", "NOCONTENT", "TIMEOUT", "0")
+
+	// An invalid definition does not keep the keys from loading.
+	var w rdb.FileWriter
+	w.Header(rdb.Version)
+	w.Aux(rdb.StateAux+"index:bad", "\x01\x03bad\x00")
+	w.End()
+	loaded, file = newRig(t, core.Options{}), binary.LittleEndian.AppendUint64(w.Out, pack.CRC64(0, w.Out))
+	if err := loaded.e.loadSnapshot(bytes.NewReader(file), int64(len(file))); err != nil {
+		t.Fatal(err)
+	}
+	loaded.client().want("*0\r\n", "FT._LIST")
+}
+
+func TestCallsObeyTheCommandsOfSelectors(t *testing.T) {
+	r := newRig(t, core.Options{})
+	c := r.client()
+	c.must("FT.CREATE", "i", "SCHEMA", "a", "TAG")
+	c.must("HSET", "secret", "a", "1")
+	words := func(line string) [][]byte { return bytes.Fields([]byte(line)) }
+	drop := func() error {
+		_, err := host{r.e}.Call("u", words("ft.dropindex i"), words("FT._DROPINDEXIFX i DD"))
+		return err
+	}
+	c.must("ACL", "SETUSER", "u", "on", "~pub:*", "+@search", "(+ttl ~*)")
+	if err := drop(); err == nil || !strings.HasPrefix(err.Error(), "NOPERM") {
+		t.Errorf("got %v", err)
+	}
+	c.want(":1\r\n", "EXISTS", "secret")
+	c.must("ACL", "SETUSER", "u", "(+ft.dropindex ~secret)")
+	if err := drop(); err != nil {
+		t.Error(err)
+	}
+	c.want(":0\r\n", "EXISTS", "secret")
+}
+
+func TestSearchRepliesAreLimited(t *testing.T) {
+	r := newRig(t, core.Options{})
+	r.e.shared.MaxReply = 1000
+	c, long := r.client(), strings.Repeat("x", 600)
+	c.must("CONFIG", "SET", "search-timeout", "0")
+	c.must("FT.CREATE", "i", "SCHEMA", "t", "TEXT")
+	c.must("HSET", "a", "t", long)
+	c.must("HSET", "b", "t", "tea tea tea")
+	c.must("FT.AGGREGATE", "i", "tea", "APPLY", "1", "AS", long)
+	tooLong := "-" + command.ErrReplyTooLong.Error() + "\r\n"
+	c.want(tooLong, "FT.AGGREGATE", "i", "*", "APPLY", "1", "AS", long)
+	c.want(tooLong, "FT.PROFILE", "i", "SEARCH", "QUERY", "xx* xx*", "NOCONTENT")
+	c.want(tooLong, "FT.SEARCH", "i", "tea", "HIGHLIGHT", "TAGS", long[:200], long[:200])
 }
 
 func TestIndexChangesOfARedisPrimary(t *testing.T) {

@@ -28,10 +28,11 @@ const (
 
 // callRequest starts a job, or with Job asks for more of its reply.
 type callRequest struct {
-	User  string   `json:",omitempty"`
-	Words [][]byte `json:",omitempty"`
-	Slots uint64   `json:",omitempty"` // the digest of the slots that the shard must own; 0: any
-	Job   uint64   `json:",omitempty"`
+	User   string   `json:",omitempty"`
+	Origin [][]byte `json:",omitempty"`
+	Words  [][]byte `json:",omitempty"`
+	Slots  uint64   `json:",omitempty"` // the digest of the slots that the shard must own; 0: any
+	Job    uint64   `json:",omitempty"`
 }
 
 type callResponse struct {
@@ -132,8 +133,8 @@ func (n shard) Migrating() bool {
 // Scatter implements command.Shards.
 func (n shard) Scatter(call command.ShardCall) func() ([][]byte, error) {
 	r, size := n.Routes.Load(), 0
-	request := callRequest{User: call.User, Words: call.Words}
-	for _, word := range call.Words {
+	request := callRequest{User: call.User, Origin: call.Origin, Words: call.Words}
+	for _, word := range slices.Concat(call.Origin, call.Words) {
 		size += len(word) + 4
 	}
 	if size > maxCallBytes {
@@ -185,7 +186,7 @@ func (n shard) Scatter(call command.ShardCall) func() ([][]byte, error) {
 
 func (n *Node) callShard(r *Routes, sh *cluster.Shard, request callRequest, deadline time.Time) (reply []byte, err error) {
 	if sh == r.Shard && r.IsPrimary {
-		return n.shared.Engine.Call(request.User, request.Words)
+		return n.shared.Engine.Call(request.User, request.Origin, request.Words)
 	}
 	down := func(why any) error { return command.Errorf("CLUSTERDOWN shard %s does not answer: %v", sh.ID, why) }
 	m, primary := n.repl.Group.Present(), sh.Lead()
@@ -254,7 +255,7 @@ func (n *Node) startJob(q *callRequest) *job {
 			j.err = command.ErrSlotsMoved
 			return
 		}
-		if j.reply, j.err = n.shared.Engine.Call(q.User, q.Words); q.Slots != 0 && !inCharge() {
+		if j.reply, j.err = n.shared.Engine.Call(q.User, q.Origin, q.Words); q.Slots != 0 && !inCharge() {
 			j.err = command.ErrSlotsMoved
 		}
 	})

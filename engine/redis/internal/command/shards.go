@@ -10,9 +10,11 @@ import (
 
 // Engine is the engine as a family's background work sees it.
 type Engine interface {
-	// Call runs a keyless command with Context.Internal set, with the rights of a user; "" has all rights. It returns the
-	// bytes of the reply. The caller is outside of the store.
-	Call(user string, words [][]byte) (reply []byte, err error)
+	// Call runs a keyless command with Context.Internal set, with the rights of a user; "" has all rights. origin is
+	// as in ShardCall. It returns the bytes of the reply. The caller is outside of the store.
+	Call(user string, origin, words [][]byte) (reply []byte, err error)
+	// IsReplica reports whether the server is a replica now.
+	IsReplica() bool
 	// RetainHeap declares n more bytes of the Go heap as long-lived.
 	RetainHeap(n int64)
 }
@@ -33,6 +35,7 @@ type Shards interface {
 // ShardCall is a command for Scatter.
 type ShardCall struct {
 	User     string
+	Origin   [][]byte // with User: the name and first argument of the client's command, which select the user's key rules
 	Words    [][]byte
 	Deadline time.Time
 	Self     bool // the primary of this node's shard runs it too

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/aggregate"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/expr"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/index"
@@ -257,6 +258,9 @@ func (r *request) aggregate(g *aggregation) (t table, err error) {
 		t.outcome.Total = g.pipeline.Total
 	case g.filtered:
 		t.outcome.Total = len(t.rows)
+	}
+	if t.nameBytes() > r.Server.MaxReply {
+		return t, command.ErrReplyTooLong
 	}
 	return t, r.checkTimeout(t.outcome)
 }

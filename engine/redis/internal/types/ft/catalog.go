@@ -249,14 +249,20 @@ func (e *entry) timeLeft() time.Duration {
 	return time.Until(time.UnixMilli(e.usage.lastUsed.Load() + 1000*e.def.Temporary))
 }
 
-// expire drops a temporary index with its documents once it is idle. A replica keeps trying until its primary does so.
+// expire drops a temporary index with its documents once it is idle. A replica does not see the queries on its
+// primary, so there the idle time starts with the promotion.
 func (s *state) expire(e *entry) {
-	for wait := e.timeLeft(); s.sleep(wait, e.retired); wait = max(e.timeLeft(), time.Second) {
-		if e.timeLeft() > 0 {
+	for wasReplica := s.server.Engine.IsReplica(); s.sleep(time.Second, e.retired); {
+		isReplica := s.server.Engine.IsReplica()
+		if isReplica || wasReplica {
+			e.touch()
+		}
+		if wasReplica = isReplica; e.timeLeft() > 0 {
 			continue
 		}
-		if _, err := s.server.Engine.Call("", toWords("FT._DROPINDEXIFX", e.def.Name, ifIdle)); err != nil {
+		if _, err := s.server.Engine.Call("", nil, toWords("FT._DROPINDEXIFX", e.def.Name, ifIdle)); err != nil {
 			s.server.Log.Debug("A temporary index cannot be dropped now", "index", e.def.Name, "error", err)
+			wasReplica = true // a node without a primary or a lease refuses too, and its clients may be elsewhere
 		}
 	}
 }

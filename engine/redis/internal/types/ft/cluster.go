@@ -59,7 +59,9 @@ func (r *request) call(c command.ShardCall) (wait func() ([][]byte, error)) {
 	if r.Tx.Alone() { // two nodes could wait for each other
 		return func() ([][]byte, error) { return nil, errInTransaction }
 	}
-	c.User, _ = r.client().KeyRights(r.Cmd.Flags&command.Write != 0)
+	if c.User, _ = r.client().KeyRights(r.Cmd.Flags&command.Write != 0); c.User != "" {
+		c.Origin = toWords(r.Cmd.Full, string(r.Args[min(1, len(r.Args)-1)]))
+	}
 	gather := r.Server.Shards.Scatter(c)
 	return func() (replies [][]byte, err error) {
 		r.outside(func() { replies, err = gather() })

@@ -150,8 +150,16 @@ func parseFields(a *arguments, json bool) (fields []index.Field) {
 	return fields
 }
 
+// atAliasedField reports whether "identifier AS name type" follows. The identifier may be spelled like an option.
+func atAliasedField(a *arguments) bool {
+	return len(a.rest) >= 4 && upper(a.rest[1]) == "AS" && slices.Contains(index.FieldTypes, upper(a.rest[3]))
+}
+
 // parseFieldOption reports whether an option has followed, rather than the next field.
 func parseFieldOption(a *arguments, f *index.Field) bool {
+	if atAliasedField(a) {
+		return false
+	}
 	for i, name := range flagNames {
 		if allowedFlags[f.Type]>>i&1 != 0 && a.take(name) {
 			f.Flags |= 1 << i
@@ -247,6 +255,21 @@ func definitionWords(def *index.Definition) []string {
 		words = append(words, "TEMPORARY", strconv.FormatInt(def.Temporary, 10))
 	}
 	return appendFields(append(append(words, def.Options...), "SCHEMA"), def, def.Fields)
+}
+
+var errAmbiguous = errors.New("the name of a field can be mistaken for a keyword; choose another")
+
+// newSavableSchema is newSchema for a definition that a command has built. Snapshots, replicas and other shards get it
+// as words, so these must parse back to the same definition.
+func newSavableSchema(def *index.Definition) (*schema, error) {
+	sch, err := newSchema(def)
+	if err != nil {
+		return nil, err
+	}
+	if again, _, err := parseDefinition(&arguments{rest: sch.words}); err != nil || !slices.Equal(definitionWords(again), sch.words) {
+		return nil, errAmbiguous
+	}
+	return sch, nil
 }
 
 func algorithm(f *index.Field) string {

@@ -60,7 +60,7 @@ func rows() []*command.Row {
 			Cost: "O(N), N being the number of aliases", Sum: "Returns the aliases of an index."},
 		{Name: "ft._aliaslist", Arity: 1, Flags: read, Run: handler(cmdALLALIASES),
 			Cost: "O(N), N being the number of aliases", Sum: "Returns all aliases with their indexes."},
-		{Name: "ft._list", Arity: 1, Flags: read, Run: handler(cmdLIST),
+		{Name: "ft._list", Arity: 1, Flags: read, Cats: command.CatAdmin, Run: handler(cmdLIST),
 			Cost: "O(N), N being the number of indexes", Sum: "Returns the names of the indexes."},
 		{Name: "ft.info", Arity: 2, Flags: read, Run: handler(cmdINFO), Syntax: "index",
 			Cost: "O(N), N being the number of fields", Sum: "Returns the definition and statistics of an index."},

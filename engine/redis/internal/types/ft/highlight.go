@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/search/expr"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/index"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/text"
 )
@@ -17,11 +19,16 @@ type marking struct {
 	highlighted, summarized     []string
 	openTag, closeTag, ellipsis string
 	fragments, fragmentWords    int
+
+	known map[string]bool // whether the query searches for a word
 }
 
 const (
 	bytesPerWord = 6   // estimates the context around a fragment's matches
 	maxMark      = 256 // bytes of a tag or separator, which are repeated for each match
+
+	maxKnownWords = 1 << 16
+	maxKnownWord  = 64 // bytes
 )
 
 func (m *marking) active() bool { return m.highlight || m.summarize }
@@ -70,18 +77,55 @@ type fragment struct {
 	first, last int // positions among all words
 }
 
-// apply returns the marked text of a property.
-func (m *marking) apply(def *index.Definition, plan *index.Plan, name, s string) string {
+// mark marks the text of a result, and adds the change of its length to size. That costs words times clauses, so the
+// caller is outside of the store.
+func (s *search) mark(l *loader, m *match, size *int) error {
+	for i, v := range m.Values {
+		if v.Kind != expr.String {
+			continue
+		}
+		marked, err := s.marks.apply(l.entry.def, &s.queryArguments, m.Names[i], v.Str, l.Server.MaxReply-*size)
+		if err != nil {
+			return err
+		}
+		m.Values[i].Str, *size = marked, *size+len(marked)-len(v.Str)
+	}
+	return nil
+}
+
+// searched reports whether the query searches for the word at a position. It fails once the query is overdue.
+func (m *marking) searched(q *queryArguments, word string, position int) (bool, error) {
+	is, known := m.known[word]
+	if (!known || position%1024 == 0) && q.overdue() {
+		return false, errTimeout
+	}
+	if known {
+		return is, nil
+	}
+	if m.known == nil {
+		m.known = map[string]bool{}
+	}
+	if is = q.plan.Highlights(word); len(m.known) < maxKnownWords && len(word) <= maxKnownWord {
+		m.known[strings.Clone(word)] = is
+	}
+	return is, nil
+}
+
+// apply returns the marked text of a property. Tags and separators may add room bytes.
+func (m *marking) apply(def *index.Definition, q *queryArguments, name, s string, room int) (string, error) {
 	field := slices.IndexFunc(def.Fields, func(f index.Field) bool { return f.Type == index.Text && (f.Name == name || f.Identifier == name) })
 	highlight := m.highlight && (len(m.highlighted) == 0 || slices.Contains(m.highlighted, name))
 	summarize := m.summarize && (len(m.summarized) == 0 || slices.Contains(m.summarized, name))
 	if field < 0 || !highlight && !summarize {
-		return s
+		return s, nil
 	}
 	var fragments []fragment
 	position := 0
 	for t := range def.Language.Tokens(s) {
-		if position++; !plan.Highlights(t.Word) {
+		position++
+		if is, err := m.searched(q, t.Word, position); err != nil {
+			return "", err
+		} else if !is {
 			continue
 		}
 		if n := len(fragments); n == 0 || summarize && position-fragments[n-1].first >= m.fragmentWords {
@@ -90,23 +134,32 @@ func (m *marking) apply(def *index.Definition, plan *index.Plan, name, s string)
 		f := &fragments[len(fragments)-1]
 		f.words, f.last = append(f.words, t), position
 	}
+	if summarize {
+		slices.SortStableFunc(fragments, func(a, b fragment) int { return cmp.Compare(len(b.words), len(a.words)) })
+		fragments = fragments[:min(m.fragments, len(fragments))]
+	}
+	for _, f := range fragments {
+		room -= command.FlagOf(summarize)*len(m.ellipsis) + command.FlagOf(highlight)*len(f.words)*(len(m.openTag)+len(m.closeTag))
+		if room < 0 {
+			return "", command.ErrReplyTooLong
+		}
+	}
 	var out strings.Builder
 	switch {
 	case len(fragments) == 0 && summarize:
-		return s[:endOfWord(s, m.fragmentWords*bytesPerWord)]
+		return strings.Clone(s[:endOfWord(s, m.fragmentWords*bytesPerWord)]), nil // frees the rest
 	case len(fragments) == 0:
-		return s
+		return s, nil
 	case !summarize:
 		m.write(&out, s, 0, len(s), fragments[0].words, true)
-		return out.String()
+		return out.String(), nil
 	}
-	slices.SortStableFunc(fragments, func(a, b fragment) int { return cmp.Compare(len(b.words), len(a.words)) })
-	for _, f := range fragments[:min(m.fragments, len(fragments))] {
+	for _, f := range fragments {
 		start, end := m.extent(s, f)
 		m.write(&out, s, start, end, f.words, highlight)
 		out.WriteString(m.ellipsis)
 	}
-	return out.String()
+	return out.String(), nil
 }
 
 func endOfWord(s string, at int) int {

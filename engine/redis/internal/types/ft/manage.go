@@ -76,10 +76,13 @@ func (r *request) create(ifMissing bool) error {
 	def, skipScan, err := parseDefinition(newArguments(r.Args[1:]))
 	var sch *schema
 	if err == nil {
-		sch, err = newSchema(def)
+		sch, err = newSavableSchema(def)
 	}
 	if err == nil && def.Temporary > 0 && r.Server.Cluster {
 		err = unsupported("TEMPORARY in cluster mode")
+	}
+	if err == nil && def.Temporary > 0 && !r.Tx.Replays() && !r.client().MayDropDocuments(def.Prefixes) {
+		err = errNoTemporary // its expiry deletes the documents with all rights
 	}
 	if err != nil {
 		return r.skipInReplay(err)
@@ -189,7 +192,7 @@ func (r *request) extend(old *entry, fields []index.Field, mode scanMode) error 
 	if err != nil {
 		return err
 	}
-	sch, err := newSchema(def)
+	sch, err := newSavableSchema(def)
 	if err != nil {
 		return err
 	}

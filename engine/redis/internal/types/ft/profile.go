@@ -23,6 +23,9 @@ func cmdPROFILE(r *request) error {
 	if a.err != nil {
 		return a.err
 	}
+	if _, allowed := r.client().KeyRights(false); allowed != nil { // terms, counters and times are those of all documents
+		return errNoProfile
+	}
 	return r.runQuery(func(e *entry) error {
 		if aggregates {
 			g, err := r.parseAggregation(e, words)
@@ -33,28 +36,31 @@ func cmdPROFILE(r *request) error {
 				return unsupported("WITHCURSOR in FT.PROFILE")
 			}
 			t, err := r.aggregate(g)
-			if err == nil {
-				r.replyProfile(&g.queryArguments, t.outcome, limited, func() { r.replyTable(t, 1) })
+			if err != nil {
+				return err
 			}
-			return err
+			return r.replyProfile(&g.queryArguments, t.outcome, limited, func() { r.replyTable(t, 1) })
 		}
 		s, err := r.parseSearch(e, words)
 		if err != nil {
 			return err
 		}
 		found, err := r.search(e, s)
-		if err == nil {
-			r.replyProfile(&s.queryArguments, found.Outcome, limited, func() { r.replyMatches(s, found, 1) })
+		if err != nil {
+			return err
 		}
-		return err
+		return r.replyProfile(&s.queryArguments, found.Outcome, limited, func() { r.replyMatches(s, found, 1) })
 	})
 }
 
 func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 
 // replyProfile writes the results, and then what this node's part of the query has cost.
-func (r *request) replyProfile(q *queryArguments, o outcome, limited bool, results func()) {
+func (r *request) replyProfile(q *queryArguments, o outcome, limited bool, results func()) error {
 	total, root := time.Since(q.start), q.plan.Steps()
+	if !limited && termBytes(root) > r.Server.MaxReply {
+		return command.ErrReplyTooLong
+	}
 	entry := func(name string) {
 		if !r.V3 {
 			r.Array(2)
@@ -82,6 +88,19 @@ func (r *request) replyProfile(q *queryArguments, o outcome, limited bool, resul
 		r.Array(1)
 	}
 	r.replyStep(root, limited)
+	return nil
+}
+
+// termBytes is the length of the terms of all patterns, each of which can list the same long ones.
+func termBytes(root index.Step) (n int) {
+	for pending := []index.Step{root}; len(pending) > 0; {
+		s := pending[len(pending)-1]
+		pending = append(pending[:len(pending)-1], s.Children...)
+		for _, term := range s.Terms {
+			n += len(term)
+		}
+	}
+	return n
 }
 
 func (r *request) replyStep(s index.Step, limited bool) {

@@ -120,6 +120,18 @@ type table struct {
 	rows    []aggregate.Row
 }
 
+// nameBytes is the length of the column names in a reply, which repeats them in each row.
+func (t table) nameBytes() (n int) {
+	for _, row := range t.rows {
+		for column, name := range t.columns[:min(len(t.columns), len(row.Values))] {
+			if row.Values[column].Kind != expr.Absent {
+				n += len(name)
+			}
+		}
+	}
+	return n
+}
+
 func (r *request) replyTable(t table, extra int) {
 	r.replyResults(t.outcome, len(t.rows), 1, extra, func(i int) {
 		row := t.rows[i]

@@ -24,6 +24,8 @@ type Client interface {
 	// KeyRights returns a test of whether the user may read, or write, a key of database 0 with the current command. It
 	// returns nil and no name for a user who may use all keys.
 	KeyRights(write bool) (user string, allowed func(key string) bool)
+	// MayDropDocuments reports whether the user may delete every key with one of the prefixes through FT.DROPINDEX.
+	MayDropDocuments(prefixes []string) bool
 	// MayConfigure reports whether the user may run CONFIG SET.
 	MayConfigure() bool
 }

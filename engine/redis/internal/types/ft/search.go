@@ -9,6 +9,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/expr"
@@ -269,6 +270,9 @@ func (r *request) searchShard(e *entry, s *search, from, to int) (found matches,
 	if err != nil {
 		return found, err
 	}
+	if found.Outcome.TimedOut && s.marks.active() { // the results so far get as much time again
+		s.deadline = time.Now().Add(s.timeout)
+	}
 	size := 0
 	for _, m := range ranked[min(from, len(ranked)):] {
 		if len(found.List) == to-from {
@@ -283,6 +287,14 @@ func (r *request) searchShard(e *entry, s *search, from, to int) (found matches,
 		if !exists {
 			found.Outcome.Total--
 			continue
+		}
+		if s.marks.active() {
+			if r.outside(func() { err = s.mark(l, &m, &size) }); errors.Is(err, errTimeout) {
+				found.Outcome.TimedOut = true
+				break
+			} else if err != nil {
+				return found, err
+			}
 		}
 		found.List = append(found.List, m)
 	}
@@ -343,9 +355,6 @@ func distanceValue(result *index.Result, i int, doc *index.Document) expr.Value 
 // load copies the content of a result, and adds its length to size.
 func (s *search) load(l *loader, src *source, m *match, size *int) error {
 	add := func(name string, v expr.Value) {
-		if v.Kind == expr.String && s.marks.active() {
-			v.Str = s.marks.apply(l.entry.def, s.plan, name, v.Str)
-		}
 		if v.Kind != expr.Absent {
 			m.Names, m.Values = append(m.Names, name), append(m.Values, v)
 			*size += len(name) + v.Bytes()

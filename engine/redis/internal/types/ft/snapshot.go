@@ -100,6 +100,10 @@ func loadFields(server *command.Server) (read func(name, value string) error, in
 		if !ok || len(rest) > 0 {
 			err = errors.New("invalid encoding")
 		}
+		if err != nil && ok && len(rest) == 0 && server != nil { // the keys matter more than the index
+			server.Log.Error("An index of the snapshot is invalid, and will be missing from the next one", "index", name, "error", err)
+			return nil
+		}
 		if err != nil {
 			return fmt.Errorf("the definition of index %.128q: %w", name, err)
 		}
