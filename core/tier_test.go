@@ -438,14 +438,16 @@ func TestCompactionDoesNotHideDamage(t *testing.T) {
 	s.demoteAll()
 	s.damage()
 	for round := range 40 {
-		s.fill(1+round, 2+round) // keeps every segment partly live
-		s.fill(100, 110)
+		s.fill(200, 210)
+		if round >= 3 { // later segments keep more live records than the first, so compaction must pick that one
+			s.fill(2*round, 2*round+2)
+		}
 		s.demoteAll()
 	}
 	if got, err := s.get(0); err == nil || s.TierStats().ChecksumErrors < 2 {
 		t.Errorf("%d bytes, %v; %+v", len(got), err, s.TierStats())
 	}
-	s.want(1, 0)
+	s.want(6, 0)
 }
 
 func TestSnapshotOfColdValues(t *testing.T) {

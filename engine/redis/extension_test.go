@@ -367,9 +367,11 @@ func TestRestoreValidatesAddedTypes(t *testing.T) {
 		return string(w.Out)
 	}
 	f.must("JAR.SET", "k", "old")
-	for _, bad := range []string{payload(jarFlat), payload(jarFlat, "a", "b"), payload(rdb.ModuleType{Name: jarFlat.Name}, "a"), payload(rdb.ModuleType{Name: "unknown00"}, "a")} {
+	for _, bad := range []string{payload(jarFlat), payload(jarFlat, "a", "b"), payload(rdb.ModuleType{Name: jarFlat.Name}, "a")} {
 		f.want("-ERR Bad data format\r\n", "RESTORE", "k", "0", bad, "REPLACE")
 	}
+	f.want("-ERR Bad data format: key 'k' has a value of the module type unknown00, which is not supported\r\n",
+		"RESTORE", "k", "0", payload(rdb.ModuleType{Name: "unknown00"}, "a"), "REPLACE")
 	r.store.SetMaxMemory(r.store.Memory().Used + 100_000)
 	f.want("-"+command.ErrOOM.Error()+"\r\n", "RESTORE", "k", "0", payload(jarFlat, strings.Repeat("x", 1<<20)), "REPLACE")
 	f.want(bulk("old"), "JAR.GET", "k")

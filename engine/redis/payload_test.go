@@ -202,12 +202,13 @@ func TestR20DamagedCollections(t *testing.T) {
 // TestRestoreWithoutMemory fills the arena: a RESTORE that fails leaves nothing, in the store and in its count of memory.
 func TestRestoreWithoutMemory(t *testing.T) {
 	big := newRig(t, core.Options{}).client()
-	for i := range 3000 {
-		big.do("hset", "h", fmt.Sprint("field", i), fmt.Sprint("value of some length", i))
-		big.do("rpush", "l", fmt.Sprint("element of some length", i))
-		big.do("sadd", "s", fmt.Sprint("member of some length", i))
-		big.do("xadd", "x", "*", "field", fmt.Sprint("value of some length", i))
-		big.do("zadd", "z", fmt.Sprint(i%100), fmt.Sprint("member of some length", i))
+	for i := range 1500 {
+		text := fmt.Sprint(strings.Repeat("long ", 120), i) // far more in all than background compaction can free meanwhile
+		big.do("hset", "h", fmt.Sprint("field", i), text)
+		big.do("rpush", "l", text)
+		big.do("sadd", "s", text)
+		big.do("xadd", "x", "*", "field", text)
+		big.do("zadd", "z", fmt.Sprint(i%100), text)
 	}
 	rg := newRig(t, core.Options{Reserve: 4 << 20, Shards: 4})
 	var d diary
