@@ -22,7 +22,7 @@ func platforms(tags string) []target {
 		{goos: "darwin", goarch: "arm64", patterns: product, tests: true, tags: "race"},
 		{goos: "windows", goarch: "amd64", patterns: product, tests: true},
 		{goos: "freebsd", goarch: "amd64", patterns: []string{"./core/..."}},
-		{goos: "linux", goarch: "ppc64le", patterns: []string{"./core/..."}}, // an architecture without assembly
+		{goos: "linux", goarch: "ppc64le", patterns: []string{"./core/...", "./engine/redis/internal/vector/..."}}, // an architecture without assembly
 	}
 }
 

@@ -40,16 +40,6 @@ func (c conformance) run(t *testing.T) {
 	t.Run("Compaction", c.compaction)
 }
 
-// must runs a command that must not fail.
-func (f *fake) must(words ...string) string {
-	f.rig.t.Helper()
-	reply := f.do(words...)
-	if reply[0] == '-' {
-		f.rig.t.Fatalf("%.100q: %s", words, reply)
-	}
-	return reply
-}
-
 // eachItem visits the keys of the client's database.
 func (f *fake) eachItem(visit func(core.Item)) {
 	tx := f.rig.store.NewTx()

@@ -321,3 +321,13 @@ func (w *wire) serverSide(r *rig) (c *engine.Conn) {
 	})
 	return c
 }
+
+// must runs a command that must not fail.
+func (f *fake) must(words ...string) string {
+	f.rig.t.Helper()
+	reply := f.do(words...)
+	if reply[0] == '-' {
+		f.rig.t.Fatalf("%.100q: %s", words, reply)
+	}
+	return reply
+}

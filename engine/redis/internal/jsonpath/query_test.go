@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core/arena"
+	"github.com/cachesrv/cachesrv/core/racing"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/jsondoc"
 )
 
@@ -129,15 +130,16 @@ func TestLimits(t *testing.T) {
 }
 
 func TestWorkOnStringsIsLimited(t *testing.T) {
-	long := `"` + strings.Repeat("a", 100_000) + `"`
-	top := parseDocument(t, `{"s":[`+long+`],"c":[`+long+`],"n":[`+strings.Repeat("0,", 25_000)+`0],"o":[`+strings.Repeat("{},", 25_000)+`{}]}`)
+	racing.Alone(t)
+	long := `"` + strings.Repeat("a", 120_000) + `"`
+	top := parseDocument(t, `{"s":[`+long+`],"c":[`+long+`],"o":[`+strings.Repeat("{},", 60_000)+`{}]}`)
 	for path, want := range map[string]error{
 		`$.s[?(@ =~ "^[a-c]{3,20}$")]`: nil,
-		`$.n[?($.s[0] == "short")]`:    nil,
+		`$.o[?($.s[0] == "short")]`:    nil,
 		`$.s[?(@ =~ "[ab]{999}c")]`:    ErrTooExpensive,
-		`$.n[?($.s[0] != $.c[0])]`:     ErrTooExpensive,
-		`$.n[?($.s[0] < $.c[0])]`:      ErrTooExpensive,
-		`$.n[?($.s != $.c)]`:           ErrTooExpensive,
+		`$.o[?($.s[0] != $.c[0])]`:     ErrTooExpensive,
+		`$.o[?($.s[0] < $.c[0])]`:      ErrTooExpensive,
+		`$.o[?($.s != $.c)]`:           ErrTooExpensive,
 		`$.o[*][` + long + `]`:         ErrTooExpensive,
 	} {
 		if _, err := evaluate(t, top, path); !errors.Is(err, want) {
