@@ -68,7 +68,7 @@ func maskedByFirstLetter(word []byte) bool {
 
 // dispatch obeys the row: word counts, noreply, arguments, body, store, lock, handler, reply.
 func (x *call) dispatch(cmd *command, in []byte, nl int) int {
-	x.cmd, x.quiet = cmd, false
+	x.cmd, x.quiet, x.body = cmd, false, nil
 	n := len(x.args)
 	if n < cmd.min || cmd.max > 0 && n > cmd.max {
 		x.write(replyError)

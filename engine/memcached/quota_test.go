@@ -24,3 +24,17 @@ func TestQuotas(t *testing.T) {
 		t.Error(top)
 	}
 }
+
+func TestQuotaIsNotChargedWithAnEarlierBody(t *testing.T) {
+	c := newRig(t, "CACHESRV_QUOTA=shop PREFIX shop: MAXMEMORY 10kb").client()
+	value := strings.Repeat("x", 6000)
+	c.send("set shop:k 0 0 6000\r\n" + value + "\r\nset shop:n 0 0 1\r\n1\r\n")
+	for request, want := range map[string]string{"touch shop:k 100": "TOUCHED", "incr shop:n 1": "2"} {
+		if got := c.send("set blog:x 0 0 6000\r\n" + value + "\r\n" + request + "\r\n"); got != "STORED\r\n"+want+"\r\n" {
+			t.Errorf("%s: %q", request, got)
+		}
+	}
+	if got := c.stats("top")["quotas:1"]; !strings.Contains(got, " keys=2 ") || !strings.Contains(got, "evictions=0 rejections=0") {
+		t.Error(got)
+	}
+}
