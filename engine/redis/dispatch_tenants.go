@@ -14,7 +14,7 @@ import (
 
 // applyLimits refuses a request, or suspends the connection for a delay, after which the request comes again.
 func (c *client) applyLimits(cmd *command.Row) error {
-	if c.repl.Link != nil {
+	if c.repl.Link != nil || c.MigratesKey(cmd, c.Args) {
 		return nil
 	}
 	r := tenants.Request{User: c.public.user.Load().User().Name, Cmd: cmd, Args: c.Args, InMulti: c.multi != nil}
@@ -67,9 +67,10 @@ func (t *transaction) admitQuotas(c *client) error {
 }
 
 // checkQuotas refuses a script's first write if a quota does. Later writes always run, so that the script is not cut
-// short; the next write outside of it evicts the excess.
+// short; the next write outside of it evicts the excess. The flag allow-oom, which any user can set, concerns only
+// maxmemory.
 func (r *runner) checkQuotas(cmd *command.Row) error {
-	if a := r.agent; r.e.shared.Quotas.On() && !r.allowOOM && !a.Tx.Replays() {
+	if a := r.agent; r.e.shared.Quotas.On() && !a.Tx.Replays() {
 		return command.ErrQuota(quota.Check(a.Demands(nil, a.DB, cmd, a.Args, 0)))
 	}
 	return nil

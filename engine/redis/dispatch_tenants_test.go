@@ -181,3 +181,90 @@ func TestDelayedRequestsResume(t *testing.T) {
 		w.expect(fmt.Sprintf(":%d\r\n", i+1), "incr", "n")
 	}
 }
+
+func TestWritersCannotChangeQuotasOrLimits(t *testing.T) {
+	c := newRig(t, core.Options{}).client()
+	c.starts("+OK", "acl setuser shop on nopass ~shop:* +@read +@write")
+	c.starts("+OK", "acl setuser operator on nopass +@admin")
+	c.starts("+OK", "auth shop any")
+	for _, line := range []string{"limit del shop", "quota set x prefix blog: maxmemory 1", "events set shop:log", "events del log"} {
+		c.starts("-NOPERM", "cachesrv "+line)
+	}
+	c.starts("+OK", "auth operator any")
+	c.starts(":0", "cachesrv limit del shop")
+	c.starts("+OK", "cachesrv quota set x prefix blog: maxmemory 1")
+}
+
+func TestNoCommandOrFlagEvadesQuotasAndLimits(t *testing.T) {
+	c := newRig(t, core.Options{}).client()
+	const full = "-OOM command not allowed: quota 'shop' is exceeded"
+	c.starts("+OK", "cachesrv quota set shop prefix shop: maxmemory 1mb maxkeys 1 policy reject")
+	c.starts("+OK", "set shop:1 v")
+	c.starts(full, "restore-asking shop:2 0 payload")
+	if got := c.do("eval", "#!lua flags=allow-oom\nreturn redis.call('set', 'shop:2', 'v')", "0"); !strings.HasPrefix(got, full) {
+		t.Errorf("allow-oom: %q", got)
+	}
+	c.starts("+OK", "cachesrv limit set default value-size 4")
+	c.starts("-ERR value exceeds", "restore-asking k 0 payload")
+	c.starts("-ERR value exceeds", "ft._createifnx index schema field text")
+}
+
+func TestUsersOfPeersHaveNoLimits(t *testing.T) {
+	c := newRig(t, core.Options{}).client()
+	c.starts("+OK", "acl setuser peer on nopass ~* +@all")
+	c.starts("+OK", "cachesrv limit set peer value-size 1")
+	c.starts("+OK", "auth peer any")
+	c.starts("-ERR value exceeds", "set k long")
+	c.starts("+OK", "config set masteruser peer")
+	c.starts("+OK", "set k long")
+	c.starts("-ERR user 'peer' cannot have limits", "cachesrv limit set peer commands 1")
+	c.starts("-ERR user 'cachesrv-service' cannot have limits", "cachesrv limit set cachesrv-service commands 1")
+	c.starts(":1", "cachesrv limit del peer")
+}
+
+// BenchmarkFeedQuotas measures one command of a pipeline of 16, over 1,000 keys with different prefixes. The names of
+// uncovered keys differ from a quota's prefix only in its last byte, which is the longest search.
+func BenchmarkFeedQuotas(b *testing.B) {
+	const tenants, depth = 1000, 16
+	value := strings.Repeat("v", 32)
+	for _, verb := range []string{"GET", "SET"} {
+		for _, kind := range []struct{ name, prefix string }{{"none", ""}, {"uncovered", "tenant%04d/"}, {"covered", "tenant%04d:"}} {
+			b.Run(verb+"/"+kind.name, func(b *testing.B) {
+				c := newRig(b, core.Options{}).client()
+				for i := 0; i < tenants && kind.prefix != ""; i++ {
+					c.starts("+OK", fmt.Sprintf("cachesrv quota set q%d prefix %s maxmemory 1gb", i, fmt.Sprintf(kind.prefix, i)))
+				}
+				batches := make([][]byte, tenants)
+				for i := range tenants * depth {
+					words := []string{verb, fmt.Sprintf("tenant%04d:key", i*7%tenants)}
+					if i < tenants {
+						c.want("+OK\r\n", "SET", words[1], value)
+					}
+					if verb == "SET" {
+						words = append(words, value)
+					}
+					batches[i/depth] = append(batches[i/depth], request(words...)...)
+				}
+				b.ReportAllocs()
+				b.ResetTimer()
+				for i := 0; i < b.N; i += depth {
+					c.worker.Out = c.worker.Out[:0]
+					c.Feed(c.worker, batches[i/depth%tenants])
+				}
+			})
+		}
+	}
+}
+
+func TestQuotasAndLimitsFollowSlots(t *testing.T) {
+	p := newPair(t)
+	source, target := p.sides[0].client(), p.sides[1].client()
+	source.starts("+OK", "cachesrv quota set shop prefix {a} maxmemory 1mb policy reject")
+	source.starts("+OK", "cachesrv limit set app commands 5")
+	source.starts("+OK", "set {a}1 v")
+	if handed, why := p.outcome(t, p.move(0)); !handed {
+		t.Fatal("the migration failed: ", why)
+	}
+	target.starts("-OOM", "setrange {a}1 2000000 x")
+	target.starts("*1", "cachesrv limit list")
+}

@@ -3,6 +3,7 @@
 package clusternode
 
 import (
+	"slices"
 	"time"
 
 	"github.com/cachesrv/cachesrv/core"
@@ -87,6 +88,13 @@ func (r *Routes) Opened(slot int, in bool) *cluster.Opening {
 		}
 	}
 	return nil
+}
+
+// Imports implements command.Shards.
+func (n shard) Imports(slot int) bool {
+	r := n.Routes.Load()
+	return r.Opened(slot, true) != nil ||
+		slices.ContainsFunc(r.Marks, func(o cluster.Opening) bool { return o.Import && o.Slot == slot })
 }
 
 // departure holds the last routes of the cluster that this node has left.

@@ -7,10 +7,17 @@ import "github.com/cachesrv/cachesrv/engine/internal/quota"
 // keyOverhead is about what the store adds to a key and its value.
 const keyOverhead = 32
 
+// MigratesKey reports whether a request brings a key of a slot that this shard is importing. Any client can send
+// RESTORE-ASKING, so the command alone does not show a migration.
+func (c *Context) MigratesKey(cmd *Row, args [][]byte) bool {
+	s := c.Server
+	return cmd.Flags&Asking != 0 && s.Shards != nil && s.Shards.Imports(s.Store.Key(args[cmd.Single]).Slot())
+}
+
 // Demands adds what a request may store to list. Each key that it writes is charged with the arguments up to the next
 // key, or with all of them if it is the only one, and with extra bytes. A migration is never refused.
 func (c *Context) Demands(list []quota.Demand, db int, cmd *Row, args [][]byte, extra int64) []quota.Demand {
-	if cmd.Flags&(DenyOOM|Asking) != DenyOOM {
+	if cmd.Flags&DenyOOM == 0 || c.MigratesKey(cmd, args) {
 		return list
 	}
 	add := func(key, end int) {

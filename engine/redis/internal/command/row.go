@@ -89,6 +89,7 @@ const (
 	DenyUnsaved  // refused like a write while data cannot be saved (MISCONF)
 	Linked       // calls LockLinked
 	Callable     // may be run by Engine.Call, for a family or another shard
+	NoData       // a write that changes only the server's rules, which @write must not grant
 )
 
 var FlagNames = []struct {
@@ -144,7 +145,7 @@ var CatNames = []CatName{
 // Categories are the row's own and those that follow from its flags.
 func (cmd *Row) Categories() Category {
 	c := cmd.Cats
-	if cmd.Flags&Write != 0 {
+	if cmd.Flags&(Write|NoData) == Write {
 		c |= catWrite
 	}
 	if cmd.Flags&ReadOnly != 0 && c&CatScripting == 0 {

@@ -25,6 +25,8 @@ type Shards interface {
 	Others() bool
 	// Served returns the slots whose keys this node answers for, including those that it imports key by key.
 	Served() *core.Slots
+	// Imports reports whether this shard imports a slot key by key.
+	Imports(slot int) bool
 	// Migrating reports whether slots of this shard are being migrated as a whole.
 	Migrating() bool
 	// Scatter starts an Engine.Call on the primaries of the other shards. gather, which must be called outside of the

@@ -66,26 +66,33 @@ func cmdLIMIT(c *command.Context) error {
 		listLimits(c, limits.list())
 		return nil
 	case command.EqualFold(action, "del") && len(args) == 1:
-		return c.Host.RunAlone(func() {
+		return onAllShards(c, func() error {
 			found := limits.find(args[0]) != nil
 			if found {
 				limits.define(without(args[0]))
 				changed(c)
 			}
 			c.Flag(found)
+			return nil
 		})
 	case command.EqualFold(action, "set"):
 		l, err := parseLimit(args)
 		if err != nil {
 			return command.Errorf("ERR %v", err)
 		}
-		if len(without(l.user)) >= maxDefinitions && !c.Tx.Replays() {
+		if limits.exempt(l.user) && !c.Tx.Replays() {
+			return command.Errorf("ERR user '%s' cannot have limits: replication or monitoring depends on it", l.user)
+		}
+		if !c.Tx.Replays() && len(without(l.user)) >= maxDefinitions {
 			return command.Errorf("ERR at most %d users can have limits", maxDefinitions)
 		}
-		return c.Host.RunAlone(func() { // orders the change with its record and with snapshots
-			limits.define(append(without(l.user), l))
+		return onAllShards(c, func() error {
+			if old := limits.find(l.user); old == nil || old.limit != l { // every slot migration repeats all definitions
+				limits.define(append(without(l.user), l))
+			}
 			changed(c)
 			c.OK()
+			return nil
 		})
 	}
 	return command.ErrSyntax

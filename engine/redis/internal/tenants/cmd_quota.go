@@ -3,7 +3,6 @@
 package tenants
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/cachesrv/cachesrv/config"
@@ -12,14 +11,13 @@ import (
 )
 
 // CACHESRV QUOTA SET name PREFIX prefix MAXMEMORY bytes [MAXKEYS n] [POLICY evict|reject] | DEL name | LIST
-func cmdQUOTA(c *command.Context) (err error) {
-	var change func() error
+func cmdQUOTA(c *command.Context) error {
 	switch action, args := c.Args[2], c.Args[3:]; {
 	case command.EqualFold(action, "list") && len(args) == 0:
 		listQuotas(c)
 		return nil
 	case command.EqualFold(action, "del") && len(args) == 1:
-		change = func() error { return deleteQuota(c, string(args[0])) }
+		return onAllShards(c, func() error { return deleteQuota(c, string(args[0])) })
 	case command.EqualFold(action, "set"):
 		list, err := config.ParseQuotas(texts(args))
 		if err != nil {
@@ -28,26 +26,41 @@ func cmdQUOTA(c *command.Context) (err error) {
 		if len(list) != 1 {
 			return command.ErrSyntax
 		}
-		change = func() error { return setQuota(c, list[0]) }
-	default:
-		return command.ErrSyntax
+		if err := checkQuota(c, list[0]); err != nil { // before another shard gets it
+			return err
+		}
+		return onAllShards(c, func() error { return setQuota(c, list[0]) })
 	}
-	held := c.Host.RunAlone(func() { err = change() })
-	return cmp.Or(held, err)
+	return command.ErrSyntax
+}
+
+// checkQuota refuses a definition that conflicts with the others.
+func checkQuota(c *command.Context, q config.Quota) error {
+	if c.Tx.Replays() { // a replica follows its primary, whatever its own configuration has
+		return nil
+	}
+	m := &c.Server.Quotas
+	if o := m.Find([]byte(q.Prefix)); o != nil && o.Prefix == q.Prefix && o.Name != q.Name {
+		return command.Errorf("ERR quota '%s' already has this prefix", o.Name)
+	}
+	if len(otherQuotas(m, q)) >= maxDefinitions {
+		return command.Errorf("ERR there can be at most %d quotas", maxDefinitions)
+	}
+	return nil
+}
+
+// otherQuotas returns the definitions that q does not replace.
+func otherQuotas(m *quota.Manager, q config.Quota) []config.Quota {
+	return slices.DeleteFunc(m.Defined(), func(d config.Quota) bool { return d.Name == q.Name || d.Prefix == q.Prefix })
 }
 
 func setQuota(c *command.Context, q config.Quota) error {
-	m := &c.Server.Quotas
-	others := slices.DeleteFunc(m.Defined(), func(d config.Quota) bool { return d.Name == q.Name || d.Prefix == q.Prefix })
-	if !c.Tx.Replays() { // a replica follows its primary, whatever its own configuration has
-		if o := m.Find([]byte(q.Prefix)); o != nil && o.Prefix == q.Prefix && o.Name != q.Name {
-			return command.Errorf("ERR quota '%s' already has this prefix", o.Name)
-		}
-		if len(others) >= maxDefinitions {
-			return command.Errorf("ERR there can be at most %d quotas", maxDefinitions)
-		}
+	if err := checkQuota(c, q); err != nil {
+		return err
 	}
-	m.Define(c.Tx, append(others, q))
+	if m := &c.Server.Quotas; !slices.Contains(m.Defined(), q) { // every slot migration repeats all definitions
+		m.Define(c.Tx, append(otherQuotas(m, q), q))
+	}
 	changed(c)
 	c.OK()
 	return nil

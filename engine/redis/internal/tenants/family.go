@@ -3,6 +3,7 @@
 package tenants
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -21,10 +22,10 @@ func Family() command.Family {
 	return command.Family{
 		Start: func(s *command.Server) (command.State, error) {
 			s.Quotas.Start(s.Store, s.Settings, s.Log)
-			return &state{server: s}, nil
+			return &state{server: s, limits: Limits{masterUser: s.Settings.Value("masteruser").Text}}, nil
 		},
 		Aux: &command.Aux{
-			Module: "cs-tenant", SaveFields: saveFields, LoadFields: loadFields, Commands: records,
+			Module: "cs-tenant", SaveFields: saveFields, LoadFields: loadFields, Commands: records, Migrates: records,
 			Load: func(*command.Server, *rdb.Reader) (func(*core.Tx), error) { return nil, rdb.ErrUnsupported },
 			Clear: func(s *command.Server, tx *core.Tx) {
 				s.Quotas.Define(tx, nil)
@@ -34,7 +35,7 @@ func Family() command.Family {
 	}
 }
 
-const rowFlags = command.Write | command.Admin | command.NoScript
+const rowFlags = command.Write | command.NoData | command.Admin | command.NoScript | command.Callable
 
 var allShards = []string{"request_policy:all_shards", "response_policy:special"}
 
@@ -62,10 +63,23 @@ func (s *state) Close() { s.server.Quotas.Close() }
 // LimitsOf returns the limits of an engine whose families have started.
 func LimitsOf(s *command.Server) *Limits { return &command.StateOf[*state](s).limits }
 
-// changed replicates the current command in the form that other servers ignore.
+// onAllShards runs the current command on the other shards of a cluster, and change here. change runs with the store
+// held exclusively, which orders it and its record with other changes and with snapshots.
+func onAllShards(c *command.Context, change func() error) error {
+	_, err := c.Broadcast(command.ShardCall{Words: currentRecord(c)}, func() (err error) {
+		held := c.Host.RunAlone(func() { err = change() })
+		return cmp.Or(held, err)
+	})
+	return err
+}
+
+// currentRecord returns the current command in the form that other servers ignore.
+func currentRecord(c *command.Context) [][]byte { return command.Private(c.Cmd.Name, c.Args[2:]...) }
+
+// changed journals the current command.
 func changed(c *command.Context) {
 	c.Changed(1)
-	c.Record(command.Private(c.Cmd.Name, c.Args[2:]...)...)
+	c.Tell(currentRecord(c)...)
 }
 
 func texts(args [][]byte) []string {

@@ -19,9 +19,20 @@ const (
 	maxDebt  = time.Hour
 )
 
+// serviceUser is the name under which the service monitors and controls its nodes, also while masteruser is another.
+const serviceUser = "cachesrv-service"
+
 // Limits are the limits of all users.
 type Limits struct {
 	users atomic.Pointer[map[string]*user] // immutable; nil without limits
+
+	masterUser func() string // reads the setting; may be nil
+}
+
+// exempt reports a user on which replication, failover or monitoring depends. It can have a definition from the time
+// before masteruser named it.
+func (ls *Limits) exempt(name string) bool {
+	return name == serviceUser || ls.masterUser != nil && name != "" && name == ls.masterUser()
 }
 
 // user is a definition and the state of its rates, each a token bucket in the form of a virtual finish time (GCRA).

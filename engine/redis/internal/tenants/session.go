@@ -38,7 +38,7 @@ type Request struct {
 // A transaction is charged, delayed or refused as a whole, at its EXEC.
 func (s *Session) Admit(ls *Limits, r Request, clock func() time.Duration) (delay time.Duration, err error) {
 	u := ls.find(r.User)
-	if u == nil || s.admitted != nil || r.Cmd.Flags&(command.Admin|command.System|command.Asking) != 0 {
+	if u == nil || s.admitted != nil || r.Cmd.Flags&command.Admin != 0 || ls.exempt(r.User) {
 		return 0, nil
 	}
 	vital := neverRefused(r.Cmd)
