@@ -18,6 +18,9 @@ func NewPassing() Passing { return Passing{command.NewTable(families())} }
 // Slot returns the slot of a command's keys, or -1 if the command neither names nor changes keys. An error means that
 // the stream cannot be forwarded.
 func (p Passing) Slot(words [][]byte) (int, error) {
+	if command.IsPrivate(words) { // on a client connection it would be an EXISTS with keys in several slots
+		return -1, nil
+	}
 	cmd, err := p.t.Recorded(words)
 	switch {
 	case err != nil:

@@ -17,14 +17,18 @@ func Private(sub string, args ...[]byte) [][]byte {
 	return append(append(make([][]byte, 0, 2+len(args)), []byte(privateCarrier), []byte(privatePrefix+sub)), args...)
 }
 
+// IsPrivate reports whether Private has made a record.
+func IsPrivate(words [][]byte) bool {
+	return string(words[0]) == privateCarrier && len(words) >= 2 && bytes.HasPrefix(words[1], []byte(privatePrefix))
+}
+
 // private returns the row of a record that Private has made, or nil.
 func (t *Table) private(words [][]byte) *Row {
-	if string(words[0]) != privateCarrier || len(words) < 2 {
+	if !IsPrivate(words) {
 		return nil
 	}
-	sub, ok := bytes.CutPrefix(words[1], []byte(privatePrefix))
-	if parent := t.Original("cachesrv"); ok && parent != nil {
-		return parent.Sub(sub)
+	if parent := t.Original("cachesrv"); parent != nil {
+		return parent.Sub(words[1][len(privatePrefix):])
 	}
 	return nil
 }
