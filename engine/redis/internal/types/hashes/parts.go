@@ -3,7 +3,7 @@
 package hashes
 
 import (
-	"bytes"
+	"slices"
 	"sync/atomic"
 
 	"github.com/cachesrv/cachesrv/core"
@@ -37,21 +37,44 @@ func (p *parts) NextDue(it core.Item) int64 { return value.NextDue(p.mem, it) }
 func (p *parts) Expire(t *core.Tx, db int, k core.Key, it core.Item) {
 	h := value.OpenHash(value.At(t, p.limits, db, k, it))
 	gone := 0
-	var fields [][]byte // for subkey events
-	words := [3][]byte{[]byte("HDEL"), k.Name}
+	keep := t.Journalling() || p.events.Wants(command.SubkeyChannels)
+	var names []byte // holds the bytes of fields
+	var fields [][]byte
 	h.Expire(func(field []byte) {
 		gone++
-		if p.events.Wants(command.SubkeyChannels) {
-			fields = append(fields, bytes.Clone(field))
-		}
-		if t.Journalling() {
-			words[2] = field
-			t.Record(db, words[:])
+		if keep {
+			names = append(names, field...)
+			fields = append(fields, slices.Clip(names[len(names)-len(field):]))
 		}
 	})
 	if gone > 0 {
+		if t.Journalling() {
+			recordExpiry(t, db, k, fields)
+		}
 		p.gone.Add(int64(gone))
 		p.tell(t, db, k, fields)
+	}
+}
+
+// recordExpiry journals the removal of fields, in one transaction with the records that observers attach to it.
+func recordExpiry(t *core.Tx, db int, k core.Key, fields [][]byte) {
+	t.EndChanges()
+	attached := t.TakeAttached()
+	if len(attached) > 0 {
+		t.BeginGroup()
+		t.Record(db, [][]byte{[]byte("MULTI")})
+	}
+	words := [3][]byte{[]byte("HDEL"), k.Name}
+	for _, field := range fields {
+		words[2] = field
+		t.Record(db, words[:])
+	}
+	if len(attached) > 0 {
+		for _, r := range attached {
+			t.Record(r.DB, r.Words)
+		}
+		t.Record(db, [][]byte{[]byte("EXEC")})
+		t.EndGroup()
 	}
 }
 
