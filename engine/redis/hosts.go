@@ -53,6 +53,10 @@ func (e host) HoldSlots(slots *core.Slots, reads bool) (release func()) {
 	return e.holdSlots(slots, reads)
 }
 
+func (e host) DrainSlots(slots *core.Slots) (release func()) {
+	return e.addSlotHold(&slotHold{slots: slots, drains: true})
+}
+
 func (e host) Demoted() {
 	e.updateExpiry()
 	e.dismissBlocked()

@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
@@ -107,6 +108,15 @@ func TestInvalidate(t *testing.T) {
 			t.Errorf("%s: %s", line, got)
 		}
 	}
+	c.runAll("acl setuser w on nopass +@write ~a:* %R~*; cachesrv events set log on evicted")
+	writer := r.client()
+	writer.runAll("auth w any; cachesrv invalidate-prefix a:none")
+	for _, line := range []string{"invalidate-prefix a", "invalidate-prefix b:", "events set a:log prefix a:", "events set log", "events del log"} {
+		if got := writer.plainReply("cachesrv " + line); !strings.HasPrefix(got, "-NOPERM") {
+			t.Errorf("%s: %s", line, got)
+		}
+	}
+	wantPlain(t, c, ":1", "cachesrv events del log")
 	wantPlain(t, tenant, ":2", "cachesrv invalidate t u")
 	c.runAll("multi; cachesrv invalidate u; dbsize")
 	wantPlain(t, c, ":1 :1", "exec")
@@ -181,10 +191,12 @@ func TestEventsAtEveryJournalPosition(t *testing.T) {
 	r.store.SetJournal(&journal)
 	c := r.client()
 	c.runAll("cachesrv events set log; set a 1 px 10; set b 1; hset c f v; set d 1; cachesrv tag d t")
+	c.runAll("hset e f v g v; hpexpire e 10 fields 2 f g")
 	start := len(journal.commands)
-	r.now.Add(11)
+	r.now.Add(1000)
 	c.runAll("get a; del b; hdel c f; cachesrv invalidate t")
-	awaitPlain(t, c, ":4", "xlen log")
+	r.store.SetActiveExpire(true) // only the sweeper removes the fields of e
+	awaitPlain(t, c, ":5", "xlen log")
 	r.store.SetJournal(nil)
 	for _, words := range journal.commands {
 		if strings.EqualFold(words[0], "cachesrv") {
@@ -206,11 +218,66 @@ func TestEventsAtEveryJournalPosition(t *testing.T) {
 		f := to.client()
 		eventually(t, "the events are delivered", func() bool { return strings.HasSuffix(f.plainReply("cachesrv events list"), "pending :0") })
 		events := f.plainReply("xrange log - +")
-		for _, key := range []string{"a", "b", "c", "d"} {
+		for _, key := range []string{"a", "b", "c", "d", "e"} {
 			if exists := f.plainReply("exists "+key) == ":1"; strings.Count(events, "key "+key)+command.FlagOf(exists) != 1 {
 				t.Errorf("after %d records, %s exists: %v, and the events are %q", end, key, exists, events)
 			}
 		}
+	}
+}
+
+func TestImportSkipsPrivateRecords(t *testing.T) {
+	r := newRig(t, core.Options{})
+	var journal commandJournal
+	r.store.SetJournal(&journal)
+	c := r.client()
+	c.runAll("cachesrv events set log; set k 1; cachesrv tag k t; set k 2; del k")
+	awaitPlain(t, c, ":1", "xlen log")
+	r.store.SetJournal(nil)
+	var forwarded []string
+	passing := NewPassing()
+	for _, record := range journal.commands {
+		var words [][]byte
+		for _, w := range record {
+			words = append(words, []byte(w))
+		}
+		if slot, err := passing.Slot(words); err != nil {
+			t.Errorf("%q: %v", record, err)
+		} else if slot >= 0 {
+			forwarded = append(forwarded, strings.ToLower(record[0]))
+		}
+	}
+	if want := []string{"set", "set", "del", "xadd"}; !slices.Equal(forwarded, want) {
+		t.Errorf("forwarded %q, want %q", forwarded, want)
+	}
+}
+
+// The servers of a pair own no slots, so every handover counts as that of the last ones.
+func TestPendingEventsLeaveWithTheLastSlots(t *testing.T) {
+	p := newPair(t)
+	e, c := p.sides[0].e, p.sides[0].client()
+	c.runAll("cachesrv events set {a}log prefix {a}k; set {a}k x")
+	stalled := make(chan func(), 1)
+	e.cluster.Migrations.Reached = func(j *clusternode.MigrationJob) {
+		if j.State == clusternode.MovePaused {
+			release := e.holdSlots(&core.Slots{}, false) // keeps the event pending
+			c.do("del", "{a}k")
+			stalled <- release
+		}
+	}
+	move := p.move(0)
+	eventually(t, "the source waits for its backlog", func() bool {
+		e.pause.mu.Lock()
+		defer e.pause.mu.Unlock()
+		return e.pause.draining() && len(e.pause.moving) == 2 // without the full pause
+	})
+	(<-stalled)()
+	if handed, why := p.outcome(t, move); !handed {
+		t.Fatal("the migration failed: ", why)
+	}
+	wantPlain(t, p.sides[1].client(), "event deleted key {a}k", "xrange {a}log - +")
+	if got := c.plainReply("cachesrv events list"); !strings.HasSuffix(got, "pending :0") {
+		t.Errorf("the source has %s", got)
 	}
 }
 

@@ -14,13 +14,22 @@ import (
 type slotHold struct {
 	slots *core.Slots
 	reads bool // pauses read-only requests too
+
+	// drains lets background writes pass, and suspends expiry and eviction, which would cause more of them.
+	drains bool
 }
 
 // holdSlots pauses requests for slots until letGo is called. When it returns, no such request is still running.
 func (e *Engine) holdSlots(slots *core.Slots, reads bool) (letGo func()) {
-	h, p := &slotHold{slots, reads}, &e.pause
+	return e.addSlotHold(&slotHold{slots: slots, reads: reads})
+}
+
+func (e *Engine) addSlotHold(h *slotHold) (letGo func()) {
+	p := &e.pause
 	p.mu.Lock()
-	p.moving = append(p.moving, h)
+	if p.moving = append(p.moving, h); h.drains {
+		e.judgeExpiry()
+	}
 	e.alert.Or(command.AlertPause)
 	p.mu.Unlock()
 	e.shared.Drain()
@@ -30,6 +39,11 @@ func (e *Engine) holdSlots(slots *core.Slots, reads bool) (letGo func()) {
 		p.moving = slices.DeleteFunc(p.moving, func(o *slotHold) bool { return o == h })
 		e.reconsider()
 	})
+}
+
+// draining reports whether a hold suspends expiry. mu is held.
+func (p *pause) draining() bool {
+	return slices.ContainsFunc(p.moving, func(h *slotHold) bool { return h.drains })
 }
 
 // holds reports whether a request must wait: it has a key in the slots, or it may write without naming its keys.
@@ -44,7 +58,7 @@ func (h *slotHold) holds(c *client, cmd *command.Row, args [][]byte) bool {
 		}
 		return false
 	}
-	if !h.reads && !c.mayChange(cmd, args) {
+	if h.drains && cmd == anyWrite || !h.reads && !c.mayChange(cmd, args) {
 		return false
 	}
 	named := false

@@ -26,6 +26,8 @@ type Host interface {
 	ReleaseWrites()
 	// HoldSlots suspends writes, and optionally reads, for some slots until release. It waits for running requests.
 	HoldSlots(slots *core.Slots, reads bool) (release func())
+	// DrainSlots is HoldSlots for the writes of clients only. It also suspends expiry and eviction.
+	DrainSlots(slots *core.Slots) (release func())
 	// RedirectBlocked wakes the blocked clients whose keys this node no longer serves.
 	RedirectBlocked()
 	// UnsubscribeSlots ends the subscriptions to the shard channels of some slots.

@@ -85,7 +85,9 @@ func (j *MigrationJob) export() (release func(), err error) {
 		}
 	}
 	j.enter(MovePaused, "")
-	release = node.host.HoldSlots(&j.Slots, false)
+	if release, err = j.pauseWrites(); err != nil {
+		return release, err
+	}
 	if err := s.forward(node.repl.Changes.End()); err != nil {
 		return release, err
 	}

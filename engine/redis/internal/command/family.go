@@ -61,4 +61,7 @@ type Aux struct {
 	Commands func(s *Server) [][][]byte
 	// Migrates, which is optional, returns those of them that the target of a slot migration gets, maybe repeatedly.
 	Migrates func(s *Server) [][][]byte
+	// Backlog, which is optional, returns the number of background writes that must reach the keys before the shard gives
+	// up its last slot. inUse is false if there are none and no change can cause one.
+	Backlog func(s *Server) (writes int, inUse bool)
 }

@@ -173,7 +173,8 @@ func (s *state) deliver(t target) error {
 	c, store := s.writer, s.server.Store
 	name, ok := s.streamKey(t.stream)
 	if !ok {
-		return command.ErrClusterDown
+		s.warn(t.stream, errNoSlot)
+		return errNoSlot
 	}
 	batch := s.outbox.head(t)
 	for _, e := range batch { // once the shard has been unlocked, the journal has the event, and its delivery may follow
@@ -184,12 +185,19 @@ func (s *state) deliver(t target) error {
 	c.DB = t.db
 	return c.Host.(command.KeyWriter).WriteKey(k, func() error {
 		err := s.appendAll(t, k, batch)
-		if err != nil && time.Since(s.warned) > time.Minute {
-			s.warned = time.Now()
-			s.server.Log.Warn("Cannot append key events to their stream; they stay pending", "stream", string(name), "error", err)
+		if err != nil {
+			s.warn(string(name), err)
 		}
 		return err
 	})
+}
+
+// warn logs a failed delivery, at most once a minute.
+func (s *state) warn(name string, err error) {
+	if time.Since(s.warned) > time.Minute {
+		s.warned = time.Now()
+		s.server.Log.Warn("Cannot append key events to their stream; they stay pending", "stream", name, "error", err)
+	}
 }
 
 // appendAll appends as many of the events as it can to the locked stream.
@@ -219,6 +227,7 @@ func (s *state) appendAll(t target, k core.Key, batch []*event) (err error) {
 
 var (
 	errStreamFull error = command.ReplyError("the stream has used its last ID")
+	errNoSlot     error = command.ReplyError("this node serves no slot for the stream")
 
 	wordXADD, wordMAXLEN = []byte("XADD"), []byte("MAXLEN")
 	wordEvent, wordKey   = []byte("event"), []byte("key")

@@ -25,6 +25,7 @@ func Family() command.Family {
 		Clear:      clearAll,
 		Commands:   commands,
 		Migrates:   ruleRecords,
+		Backlog:    backlog,
 	}}
 }
 
@@ -93,6 +94,14 @@ func ruleRecords(server *command.Server) (list [][][]byte) {
 		list = append(list, r.record())
 	}
 	return list
+}
+
+func backlog(server *command.Server) (writes int, inUse bool) {
+	s := command.StateOf[*state](server)
+	for _, t := range s.outbox.targets() {
+		writes += s.outbox.pending(t)
+	}
+	return writes, writes > 0 || len(s.current()) > 0
 }
 
 // saved returns the record of a pending event for a snapshot, in which its key may exist again.
