@@ -336,7 +336,15 @@ func TestTagsAndEventsPersist(t *testing.T) {
 		l := mustStart(t, t.TempDir(), "appendfsync", "no")
 		fill(l.client())
 		l = l.again()
-		check(t, fromCommands(t, l.commands()).client())
+		to := newRig(t, core.Options{})
+		to.e.alert.Or(command.AlertLoading) // as at a start: no delivery before the stream's key is loaded
+		applier := to.e.NewApplier(0)
+		if _, err := applier.Feed(l.commands(), 0); err != nil || applier.Failed.N > 0 {
+			t.Fatal(err, applier.Failed.First)
+		}
+		applier.Rest()
+		to.e.alert.And(^command.AlertLoading)
+		check(t, to.client())
 		check(t, l.client())
 	})
 	t.Run("full sync", func(t *testing.T) {
