@@ -33,7 +33,7 @@ const extPathFlag = "-o ext_path"
 func (s *Settings) TierIsOptional() bool { return s.Source("tier-dir").Name == extPathFlag }
 
 func (s *Settings) checkTier() error {
-	problem := ""
+	var problem string
 	switch {
 	case s.Get("tier-dir") == "" && s.Int("tier-size") != 0:
 		return &Error{s.Source("tier-size"), "tier-size", errors.New("requires tier-dir")}

@@ -42,19 +42,19 @@ func openDirect(name string, flags int, perm fs.FileMode) (File, error) {
 
 // iocb and ioEvent are the structures of linux/aio_abi.h. The zero opcode is a read.
 type iocb struct {
-	data             uint64
-	key, rwFlags     uint32
-	opcode, priority uint16
-	fd               uint32
-	buf, bytes       uint64
-	offset           int64
-	_                uint64
-	flags, resultFD  uint32
+	data       uint64
+	_, _       uint32 // key, read and write flags
+	_, _       uint16 // opcode, priority
+	fd         uint32
+	buf, bytes uint64
+	offset     int64
+	_          uint64 // reserved
+	_, _       uint32 // flags, result descriptor
 }
 
 type ioEvent struct {
-	data, iocb uint64
-	result, _  int64
+	data, _   uint64 // the second is the address of the iocb
+	result, _ int64
 }
 
 const (

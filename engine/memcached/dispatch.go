@@ -85,11 +85,12 @@ func (x *call) dispatch(cmd *command, in []byte, nl int) int {
 		}
 	}
 	mark := len(x.w.Out)
-	switch wait := false; {
+	switch {
 	case reply != "":
 	case x.s.tier == nil || cmd.key == 0:
 		reply = x.run()
 	default:
+		var wait bool
 		if reply, wait = x.runTiered(x.args[cmd.key], in[taken:], x.run); wait {
 			return 0
 		}

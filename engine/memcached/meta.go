@@ -58,11 +58,12 @@ func (x *call) metaRequest(cmd *command, in, line []byte, pos, nl int) int {
 			return 0
 		}
 	}
-	switch wait := false; {
+	switch {
 	case reply != "":
 	case x.s.tier == nil || cmd.key == 0:
 		reply = x.runMeta()
 	default:
+		var wait bool
 		if reply, wait = x.runTiered(x.meta.key, in[taken:], x.runMeta); wait {
 			return 0
 		}

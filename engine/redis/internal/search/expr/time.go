@@ -120,7 +120,8 @@ func parseTime(a []Value) (Value, error) {
 	// The year, month, day, hour, minute and second.
 	parts := [6]int{1900, 1}
 	for i := 0; i < len(format); i++ {
-		c, ok := format[i], true
+		var ok bool
+		c := format[i]
 		if c == '%' && i+1 < len(format) {
 			i++
 			if c = format[i]; c != '%' {

@@ -113,7 +113,8 @@ func (p *parser) tag() *Node {
 		p.wildcard(n)
 		return n
 	}
-	suffix, prefix := p.take("*"), false
+	suffix := p.take("*")
+	var prefix bool
 	switch c := p.byteAt(0); {
 	case c == '$' && p.dialect > 1:
 		n.Text, prefix = p.parameter(), p.take("*")

@@ -74,7 +74,7 @@ func New(a *arena.Arena, set Settings, m Meta) (Series, error) {
 // Open decodes a root.
 func (s *Series) Open(a *arena.Arena, root []byte) {
 	s.List = blocks.Open(a, root)
-	s.Settings.open(s.Block(0))
+	s.open(s.Block(0))
 }
 
 // Count is the number of stored samples, including those past retention that have not been freed yet.
