@@ -21,6 +21,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/arena"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/tenants"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/generic"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/strs"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
@@ -289,7 +290,7 @@ func jarFamily(afterKeys bool) command.Family {
 func useFamilies(t *testing.T, more func() []command.Family) {
 	t.Cleanup(func() { testFamilies = familiesFor })
 	testFamilies = func(*config.Settings) []command.Family {
-		return append([]command.Family{serverFamily(), generic.Family(), strs.Family()}, more()...)
+		return append([]command.Family{serverFamily(), tenants.Family(), generic.Family(), strs.Family()}, more()...)
 	}
 }
 
