@@ -178,6 +178,9 @@ func TestR20DamagedCollections(t *testing.T) {
 							continue
 						case "+OK\r\n":
 						default:
+							if b[0] == byte(rdb.KindModule2) && strings.HasPrefix(reply, "-ERR Bad data format: key 'k' has a value of the module type ") {
+								continue // the damaged kind byte announces a module's value
+							}
 							t.Fatalf("%x: %q", b, reply)
 						}
 						taken++
