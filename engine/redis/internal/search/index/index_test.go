@@ -322,6 +322,7 @@ func TestMemoryEstimate(t *testing.T) {
 	live := func() int64 {
 		var m runtime.MemStats
 		runtime.GC()
+		runtime.GC() // a sync.Pool keeps its contents for one more cycle
 		runtime.ReadMemStats(&m)
 		return int64(m.HeapAlloc)
 	}
