@@ -75,7 +75,7 @@ func browse(t testing.TB) *browser {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		late := time.AfterFunc(10*time.Second, func() { syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }) // it was asked to end by itself, below
+		late := time.AfterFunc(10*time.Second, func() { syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }) // in case Browser.close, below, has no effect
 		cmd.Wait()
 		late.Stop()
 		harness.Eventually(t, harness.Patience, "the browser's files are gone", func() (bool, string) {
