@@ -37,11 +37,11 @@ tasks:
         arena=$(e2e/arena-packages.sh {{.UNIT}} | xargs)
         CGO_ENABLED=0 go run ./e2e/suite \
           'race=CGO_ENABLED=1 -vet=off -race -count=1 -timeout=60m ./engine/redis' \
+          "arenadebug=-vet=off -tags=arenadebug -count=1 -timeout=60m $arena" \
           -- \
           "race=CGO_ENABLED=1 -vet=off -race -count=1 -timeout=60m $others" \
           -- \
-          'e2e=CACHESRV_BIN={{.BIN}} -vet=off -tags=chart -count=1 -p 2 -timeout=60m ./e2e/...' \
-          "arenadebug=-vet=off -tags=arenadebug -count=1 -timeout=60m $arena"
+          'e2e=CACHESRV_BIN={{.BIN}} -vet=off -tags=chart -count=1 -p 2 -timeout=60m ./e2e/...'
 
   compile:
     internal: true # the part of test that needs nothing installed; it must not walk e2e/node, where npm is writing
