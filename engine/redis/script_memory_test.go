@@ -2,6 +2,7 @@ package redis
 
 import (
 	"fmt"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -16,6 +17,7 @@ const hold40MB = " local t = {} for i = 1, 40 do t[i] = string.rep('x', 2^20) en
 func TestScriptMemoryLimitNeverSplitsWrites(t *testing.T) {
 	c := newRig(t, core.Options{}).client()
 	c.want("+OK\r\n", "CONFIG", "SET", "script-memory-limit", "8mb")
+	runtime.GC() // what a collection frees between two of the limit's checks hides as much of the script's growth
 	got := c.do("EVAL", hold40MB+"redis.call('set', 'a', 1) return #t", "0")
 	if !strings.HasPrefix(got, "-ERR not enough memory: the script needs more than script-memory-limit (8.00M) and has changed nothing") {
 		t.Errorf("before the first write: %q", got)

@@ -61,7 +61,7 @@ type quota struct {
 	began  time.Duration // on that clock
 	ran    time.Duration // at the last check
 	looked time.Duration // after began
-	base   int64         // bytes of the heap at the first look
+	base   int64         // the fewest bytes that the heap had at any look
 	owed   int64         // announced since the last look
 	slack  int64         // up to here the heap may hold garbage above the limit before the next collection
 	late   bool          // Slow has been notified
@@ -139,7 +139,7 @@ func (q *quota) look(more int64) {
 		return
 	}
 	now := q.heap()
-	if q.base == 0 {
+	if q.base == 0 || now < q.base { // garbage from before the script, once collected, is no credit for it
 		q.base = now
 	}
 	if now-q.base+more <= q.slack || q.fits(now-q.base, more) {
