@@ -16,7 +16,7 @@ import (
 )
 
 var invalidationCommands = []command{
-	{name: "tag", min: 3, key: 1, noreply: 3, run: cmdTAG, args: tagArgs, flags: flagGrows,
+	{name: "tag", min: 3, key: 1, noreply: 3, run: cmdTAG, flags: flagGrows,
 		syntax: "tag <key> <tag>+ [noreply]", about: "Adds tags to the item."},
 	{name: "invalidate", min: 2, noreply: 2, flags: flagData | flagAll, run: cmdINVALIDATE,
 		syntax: "invalidate <tag>+ [noreply]", about: "Removes the items that have one of the tags, and returns their number."},
@@ -62,11 +62,6 @@ func (x *call) overwrite(v core.Value) error {
 	err := x.tx.Put(0, x.key, v)
 	x.tx.Overwriting = false
 	return err
-}
-
-func tagArgs(x *call) string {
-	x.body = nil // of an earlier request: no room is needed for it
-	return ""
 }
 
 func cmdTAG(x *call) string {

@@ -284,7 +284,7 @@ func (d *decoder) run(out []Sample) int {
 
 // samples appends the samples from one time to another, both included.
 func (c *Chunk) samples(out []Sample, from, to int64) []Sample {
-	const batch = 64 // at most so many are decoded in vain
+	const batch = 64 // bounds the samples that are decoded but not needed
 	d := c.decoder()
 	for left := c.Count; left > 0; {
 		out = slices.Grow(out, batch)
