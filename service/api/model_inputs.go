@@ -33,6 +33,13 @@ type CompleteMigrationInput struct {
 	Force              bool
 }
 
+type CopyServerlessCacheSnapshotInput struct {
+	SourceServerlessCacheSnapshotName string `required:"true"`
+	TargetServerlessCacheSnapshotName string `required:"true"`
+	KmsKeyId                          string
+	Tags                              []Tag `item:"Tag"`
+}
+
 type CopySnapshotInput struct {
 	SourceSnapshotName string `required:"true"`
 	TargetSnapshotName string `required:"true"`
@@ -89,6 +96,12 @@ type CreateCacheSubnetGroupInput struct {
 	Tags                        []Tag    `item:"Tag"`
 }
 
+type CreateGlobalReplicationGroupInput struct {
+	GlobalReplicationGroupIdSuffix    string `required:"true"`
+	GlobalReplicationGroupDescription string
+	PrimaryReplicationGroupId         string `required:"true"`
+}
+
 type CreateReplicationGroupInput struct {
 	ReplicationGroupId          string `required:"true"`
 	ReplicationGroupDescription string `required:"true"`
@@ -131,6 +144,30 @@ type CreateReplicationGroupInput struct {
 	ServerlessCacheSnapshotName string
 }
 
+type CreateServerlessCacheInput struct {
+	ServerlessCacheName    string `required:"true"`
+	Description            string
+	Engine                 string `required:"true"`
+	MajorEngineVersion     string
+	CacheUsageLimits       *CacheUsageLimits
+	KmsKeyId               string
+	SecurityGroupIds       []string `item:"SecurityGroupId"`
+	SnapshotArnsToRestore  []string `item:"SnapshotArn"`
+	Tags                   []Tag    `item:"Tag"`
+	UserGroupId            string
+	SubnetIds              []string `item:"SubnetId"`
+	SnapshotRetentionLimit *int
+	DailySnapshotTime      string
+	NetworkType            string `enum:"ipv4,ipv6,dual_stack"`
+}
+
+type CreateServerlessCacheSnapshotInput struct {
+	ServerlessCacheSnapshotName string `required:"true"`
+	ServerlessCacheName         string `required:"true"`
+	KmsKeyId                    string
+	Tags                        []Tag `item:"Tag"`
+}
+
 type CreateSnapshotInput struct {
 	ReplicationGroupId string
 	CacheClusterId     string
@@ -157,6 +194,14 @@ type CreateUserGroupInput struct {
 	Tags        []Tag    `item:"Tag"`
 }
 
+type DecreaseNodeGroupsInGlobalReplicationGroupInput struct {
+	GlobalReplicationGroupId string   `required:"true"`
+	NodeGroupCount           int      `required:"true"`
+	GlobalNodeGroupsToRemove []string `item:"GlobalNodeGroupId"`
+	GlobalNodeGroupsToRetain []string `item:"GlobalNodeGroupId"`
+	ApplyImmediately         bool     `required:"true"`
+}
+
 type DecreaseReplicaCountInput struct {
 	ReplicationGroupId   string `required:"true"`
 	NewReplicaCount      *int
@@ -178,10 +223,24 @@ type DeleteCacheSubnetGroupInput struct {
 	CacheSubnetGroupName string `required:"true"`
 }
 
+type DeleteGlobalReplicationGroupInput struct {
+	GlobalReplicationGroupId      string `required:"true"`
+	RetainPrimaryReplicationGroup bool   `required:"true"`
+}
+
 type DeleteReplicationGroupInput struct {
 	ReplicationGroupId      string `required:"true"`
 	RetainPrimaryCluster    *bool
 	FinalSnapshotIdentifier string
+}
+
+type DeleteServerlessCacheInput struct {
+	ServerlessCacheName string `required:"true"`
+	FinalSnapshotName   string
+}
+
+type DeleteServerlessCacheSnapshotInput struct {
+	ServerlessCacheSnapshotName string `required:"true"`
 }
 
 type DeleteSnapshotInput struct {
@@ -357,6 +416,30 @@ type DescribeUsersInput struct {
 	Marker     string
 }
 
+type DisassociateGlobalReplicationGroupInput struct {
+	GlobalReplicationGroupId string `required:"true"`
+	ReplicationGroupId       string `required:"true"`
+	ReplicationGroupRegion   string `required:"true"`
+}
+
+type ExportServerlessCacheSnapshotInput struct {
+	ServerlessCacheSnapshotName string `required:"true"`
+	S3BucketName                string `required:"true"`
+}
+
+type FailoverGlobalReplicationGroupInput struct {
+	GlobalReplicationGroupId  string `required:"true"`
+	PrimaryRegion             string `required:"true"`
+	PrimaryReplicationGroupId string `required:"true"`
+}
+
+type IncreaseNodeGroupsInGlobalReplicationGroupInput struct {
+	GlobalReplicationGroupId string                  `required:"true"`
+	NodeGroupCount           int                     `required:"true"`
+	RegionalConfigurations   []RegionalConfiguration `item:"RegionalConfiguration"`
+	ApplyImmediately         bool                    `required:"true"`
+}
+
 type IncreaseReplicaCountInput struct {
 	ReplicationGroupId   string `required:"true"`
 	NewReplicaCount      *int
@@ -411,6 +494,17 @@ type ModifyCacheSubnetGroupInput struct {
 	SubnetIds                   []string `item:"SubnetIdentifier"`
 }
 
+type ModifyGlobalReplicationGroupInput struct {
+	GlobalReplicationGroupId          string `required:"true"`
+	ApplyImmediately                  bool   `required:"true"`
+	CacheNodeType                     string
+	Engine                            string
+	EngineVersion                     string
+	CacheParameterGroupName           string
+	GlobalReplicationGroupDescription string
+	AutomaticFailoverEnabled          *bool
+}
+
 type ModifyReplicationGroupInput struct {
 	ReplicationGroupId          string `required:"true"`
 	ReplicationGroupDescription string
@@ -454,6 +548,19 @@ type ModifyReplicationGroupShardConfigurationInput struct {
 	NodeGroupsToRetain      []string                  `item:"NodeGroupToRetain"`
 }
 
+type ModifyServerlessCacheInput struct {
+	ServerlessCacheName    string `required:"true"`
+	Description            string
+	CacheUsageLimits       *CacheUsageLimits
+	RemoveUserGroup        *bool
+	UserGroupId            string
+	SecurityGroupIds       []string `item:"SecurityGroupId"`
+	SnapshotRetentionLimit *int
+	DailySnapshotTime      string
+	Engine                 string
+	MajorEngineVersion     string
+}
+
 type ModifyUserInput struct {
 	UserId             string `required:"true"`
 	AccessString       string
@@ -476,6 +583,11 @@ type PurchaseReservedCacheNodesOfferingInput struct {
 	ReservedCacheNodeId          string
 	CacheNodeCount               *int
 	Tags                         []Tag `item:"Tag"`
+}
+
+type RebalanceSlotsInGlobalReplicationGroupInput struct {
+	GlobalReplicationGroupId string `required:"true"`
+	ApplyImmediately         bool   `required:"true"`
 }
 
 type RebootCacheClusterInput struct {

@@ -18,6 +18,10 @@ type CompleteMigrationOutput struct {
 	ReplicationGroup *ReplicationGroup
 }
 
+type CopyServerlessCacheSnapshotOutput struct {
+	ServerlessCacheSnapshot *ServerlessCacheSnapshot
+}
+
 type CopySnapshotOutput struct {
 	Snapshot *Snapshot
 }
@@ -34,8 +38,20 @@ type CreateCacheSubnetGroupOutput struct {
 	CacheSubnetGroup *CacheSubnetGroup
 }
 
+type CreateGlobalReplicationGroupOutput struct {
+	GlobalReplicationGroup *GlobalReplicationGroup
+}
+
 type CreateReplicationGroupOutput struct {
 	ReplicationGroup *ReplicationGroup
+}
+
+type CreateServerlessCacheOutput struct {
+	ServerlessCache *ServerlessCache
+}
+
+type CreateServerlessCacheSnapshotOutput struct {
+	ServerlessCacheSnapshot *ServerlessCacheSnapshot
 }
 
 type CreateSnapshotOutput struct {
@@ -45,6 +61,10 @@ type CreateSnapshotOutput struct {
 type CreateUserOutput = User
 
 type CreateUserGroupOutput = UserGroup
+
+type DecreaseNodeGroupsInGlobalReplicationGroupOutput struct {
+	GlobalReplicationGroup *GlobalReplicationGroup
+}
 
 type DecreaseReplicaCountOutput struct {
 	ReplicationGroup *ReplicationGroup
@@ -60,8 +80,20 @@ type DeleteCacheParameterGroupOutput struct {
 type DeleteCacheSubnetGroupOutput struct {
 }
 
+type DeleteGlobalReplicationGroupOutput struct {
+	GlobalReplicationGroup *GlobalReplicationGroup
+}
+
 type DeleteReplicationGroupOutput struct {
 	ReplicationGroup *ReplicationGroup
+}
+
+type DeleteServerlessCacheOutput struct {
+	ServerlessCache *ServerlessCache
+}
+
+type DeleteServerlessCacheSnapshotOutput struct {
+	ServerlessCacheSnapshot *ServerlessCacheSnapshot
 }
 
 type DeleteSnapshotOutput struct {
@@ -126,6 +158,7 @@ type DescribeEventsOutput struct {
 	Events []Event `item:"Event"`
 }
 
+// DescribeGlobalReplicationGroupsOutput has entries without members. [DescribeGlobalReplicationGroupsResult] is the full output; see [WithFullOutputs].
 type DescribeGlobalReplicationGroupsOutput struct {
 	Marker                  string
 	GlobalReplicationGroups []struct{} `item:"GlobalReplicationGroup"`
@@ -152,11 +185,13 @@ type DescribeReservedCacheNodesOfferingsOutput struct {
 	ReservedCacheNodesOfferings []struct{} `item:"ReservedCacheNodesOffering"`
 }
 
+// DescribeServerlessCacheSnapshotsOutput has entries without members. [DescribeServerlessCacheSnapshotsResponse] is the full output; see [WithFullOutputs].
 type DescribeServerlessCacheSnapshotsOutput struct {
 	NextToken                string
 	ServerlessCacheSnapshots []struct{} `item:"ServerlessCacheSnapshot"`
 }
 
+// DescribeServerlessCachesOutput has entries without members. [DescribeServerlessCachesResponse] is the full output; see [WithFullOutputs].
 type DescribeServerlessCachesOutput struct {
 	NextToken        string
 	ServerlessCaches []struct{} `item:"member"`
@@ -189,6 +224,22 @@ type DescribeUsersOutput struct {
 	Marker string
 }
 
+type DisassociateGlobalReplicationGroupOutput struct {
+	GlobalReplicationGroup *GlobalReplicationGroup
+}
+
+type ExportServerlessCacheSnapshotOutput struct {
+	ServerlessCacheSnapshot *ServerlessCacheSnapshot
+}
+
+type FailoverGlobalReplicationGroupOutput struct {
+	GlobalReplicationGroup *GlobalReplicationGroup
+}
+
+type IncreaseNodeGroupsInGlobalReplicationGroupOutput struct {
+	GlobalReplicationGroup *GlobalReplicationGroup
+}
+
 type IncreaseReplicaCountOutput struct {
 	ReplicationGroup *ReplicationGroup
 }
@@ -210,6 +261,10 @@ type ModifyCacheSubnetGroupOutput struct {
 	CacheSubnetGroup *CacheSubnetGroup
 }
 
+type ModifyGlobalReplicationGroupOutput struct {
+	GlobalReplicationGroup *GlobalReplicationGroup
+}
+
 type ModifyReplicationGroupOutput struct {
 	ReplicationGroup *ReplicationGroup
 }
@@ -218,12 +273,20 @@ type ModifyReplicationGroupShardConfigurationOutput struct {
 	ReplicationGroup *ReplicationGroup
 }
 
+type ModifyServerlessCacheOutput struct {
+	ServerlessCache *ServerlessCache
+}
+
 type ModifyUserOutput = User
 
 type ModifyUserGroupOutput = UserGroup
 
 type PurchaseReservedCacheNodesOfferingOutput struct {
 	ReservedCacheNode *ReservedCacheNode
+}
+
+type RebalanceSlotsInGlobalReplicationGroupOutput struct {
+	GlobalReplicationGroup *GlobalReplicationGroup
 }
 
 type RebootCacheClusterOutput struct {

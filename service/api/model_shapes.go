@@ -159,6 +159,11 @@ type CacheSubnetGroup struct {
 	SupportedNetworkTypes       []string `item:"member" enum:"ipv4,ipv6,dual_stack"`
 }
 
+type CacheUsageLimits struct {
+	DataStorage   *DataStorage
+	ECPUPerSecond *ECPUPerSecond
+}
+
 type CloudWatchLogsDestinationDetails struct {
 	LogGroup string
 }
@@ -175,9 +180,35 @@ type CustomerNodeEndpoint struct {
 	Port    *int
 }
 
+type DataStorage struct {
+	Maximum *int
+	Minimum *int
+	Unit    string `required:"true" enum:"GB"`
+}
+
+type DescribeGlobalReplicationGroupsResult struct {
+	Marker                  string
+	GlobalReplicationGroups []GlobalReplicationGroup `item:"GlobalReplicationGroup"`
+}
+
+type DescribeServerlessCacheSnapshotsResponse struct {
+	NextToken                string
+	ServerlessCacheSnapshots []ServerlessCacheSnapshot `item:"ServerlessCacheSnapshot"`
+}
+
+type DescribeServerlessCachesResponse struct {
+	NextToken        string
+	ServerlessCaches []ServerlessCache `item:"member"`
+}
+
 type DestinationDetails struct {
 	CloudWatchLogsDetails  *CloudWatchLogsDestinationDetails
 	KinesisFirehoseDetails *KinesisFirehoseDestinationDetails
+}
+
+type ECPUPerSecond struct {
+	Maximum *int
+	Minimum *int
 }
 
 type Endpoint struct {
@@ -204,9 +235,38 @@ type Filter struct {
 	Values []string `required:"true" item:"member"`
 }
 
+type GlobalNodeGroup struct {
+	GlobalNodeGroupId string
+	Slots             string
+}
+
+type GlobalReplicationGroup struct {
+	GlobalReplicationGroupId          string
+	GlobalReplicationGroupDescription string
+	Status                            string
+	CacheNodeType                     string
+	Engine                            string
+	EngineVersion                     string
+	Members                           []GlobalReplicationGroupMember `item:"GlobalReplicationGroupMember"`
+	ClusterEnabled                    *bool
+	GlobalNodeGroups                  []GlobalNodeGroup `item:"GlobalNodeGroup"`
+	AuthTokenEnabled                  *bool
+	TransitEncryptionEnabled          *bool
+	AtRestEncryptionEnabled           *bool
+	ARN                               string
+}
+
 type GlobalReplicationGroupInfo struct {
 	GlobalReplicationGroupId         string
 	GlobalReplicationGroupMemberRole string
+}
+
+type GlobalReplicationGroupMember struct {
+	ReplicationGroupId     string
+	ReplicationGroupRegion string
+	Role                   string
+	AutomaticFailover      string `enum:"enabled,disabled,enabling,disabling"`
+	Status                 string
 }
 
 type Host struct {
@@ -358,6 +418,12 @@ type RecurringCharge struct {
 	RecurringChargeFrequency string
 }
 
+type RegionalConfiguration struct {
+	ReplicationGroupId      string                    `required:"true"`
+	ReplicationGroupRegion  string                    `required:"true"`
+	ReshardingConfiguration []ReshardingConfiguration `required:"true" item:"ReshardingConfiguration"`
+}
+
 type ReplicationGroup struct {
 	ReplicationGroupId         string
 	Description                string
@@ -459,6 +525,45 @@ type ScaleConfig struct {
 type SecurityGroupMembership struct {
 	SecurityGroupId string
 	Status          string
+}
+
+type ServerlessCache struct {
+	ServerlessCacheName    string
+	Description            string
+	CreateTime             time.Time
+	Status                 string
+	Engine                 string
+	MajorEngineVersion     string
+	FullEngineVersion      string
+	CacheUsageLimits       *CacheUsageLimits
+	KmsKeyId               string
+	SecurityGroupIds       []string `item:"SecurityGroupId"`
+	Endpoint               *Endpoint
+	ReaderEndpoint         *Endpoint
+	ARN                    string
+	UserGroupId            string
+	SubnetIds              []string `item:"SubnetId"`
+	SnapshotRetentionLimit *int
+	DailySnapshotTime      string
+	NetworkType            string `enum:"ipv4,ipv6,dual_stack"`
+}
+
+type ServerlessCacheConfiguration struct {
+	ServerlessCacheName string
+	Engine              string
+	MajorEngineVersion  string
+}
+
+type ServerlessCacheSnapshot struct {
+	ServerlessCacheSnapshotName  string
+	ARN                          string
+	KmsKeyId                     string
+	SnapshotType                 string
+	Status                       string
+	CreateTime                   time.Time
+	ExpiryTime                   time.Time
+	BytesUsedForCache            string
+	ServerlessCacheConfiguration *ServerlessCacheConfiguration
 }
 
 type ServiceUpdate struct {
