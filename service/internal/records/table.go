@@ -50,6 +50,7 @@ type tables struct {
 	logGroups       map[string]*LogGroup
 	updates         map[string]*ServiceUpdate
 	reservations    map[string]*Reservation
+	globals         map[string]*GlobalDatastore
 	hosts           map[string]*Host
 	files           map[string]*string
 
@@ -72,6 +73,7 @@ func loadTables(from Backend, multiHost bool) (*tables, error) {
 	err = loadTable(from, tableLogGroups, &t.logGroups, err)
 	err = loadTable(from, tableUpdates, &t.updates, err)
 	err = loadTable(from, tableReservations, &t.reservations, err)
+	err = loadTable(from, tableGlobals, &t.globals, err)
 	if multiHost {
 		err = loadTable(from, TableHosts, &t.hosts, err)
 		err = loadTable(from, TableFiles, &t.files, err)
