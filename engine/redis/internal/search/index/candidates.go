@@ -120,6 +120,9 @@ func (r *Result) termCandidates(n *node) (set *roaring.Bitmap, exact bool) {
 		slices.SortFunc(n.terms, func(a, b termMatch) int { return strings.Compare(a.text, b.text) })
 	case n.mask != fieldMask{}:
 		r.lookUp(n, n, r.x.words)
+		if n.sound != "" {
+			n.addTerm(r.x.stems.find(n.sound), n.mask)
+		}
 		if n.stem != "" {
 			n.addTerm(r.x.stems.find(n.stem), n.mask.and(r.plan.stemmed))
 		}

@@ -34,8 +34,8 @@ var FieldTypes = []string{Text: "TEXT", Tag: "TAG", Numeric: "NUMERIC", Geo: "GE
 
 func (t FieldType) String() string { return FieldTypes[t] }
 
-// FieldFlags are the options of a field that take no value.
-type FieldFlags uint8
+// FieldFlags are the options of a field that are either on or off.
+type FieldFlags uint16
 
 const (
 	CaseSensitive FieldFlags = 1 << iota
@@ -46,6 +46,7 @@ const (
 	SuffixTrie // has no effect: suffixes are found by scanning the dictionary
 	IndexEmpty
 	IndexMissing
+	Phonetic // words are also indexed by how they sound
 )
 
 // Field is one attribute of a schema.
@@ -156,6 +157,10 @@ func (m *fieldMask) add(id uint8)     { m[id/64] |= 1 << (id % 64) }
 func (m fieldMask) has(id uint8) bool { return m[id/64]>>(id%64)&1 != 0 }
 
 func (m fieldMask) and(other fieldMask) fieldMask { return fieldMask{m[0] & other[0], m[1] & other[1]} }
+
+func (m fieldMask) without(other fieldMask) fieldMask {
+	return fieldMask{m[0] &^ other[0], m[1] &^ other[1]}
+}
 
 // textMask returns the indexed text fields that have none of the flags.
 func (d *Definition) textMask(without FieldFlags) (m fieldMask) {

@@ -261,8 +261,21 @@ func (a *analysis) addWords(def *Definition, f *Field, language *text.Language, 
 					a.addToken(stem, f)
 				}
 			}
+			if f.Has(Phonetic) {
+				if sound := soundOf(t.Word); sound != "" {
+					a.addToken(a.intern(termKey{sound, true}), f)
+				}
+			}
 		}
 	}
+}
+
+// soundOf returns the term of a word's phonetic code, or "". It is kept among the stems, none of which has a capital letter.
+func soundOf(word string) string {
+	if code := text.Phonetic(word); code != "" {
+		return "P" + code
+	}
+	return ""
 }
 
 func (a *analysis) intern(key termKey) uint32 {

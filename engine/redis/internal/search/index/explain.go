@@ -69,11 +69,8 @@ func (p *Plan) describe(n *node) Step {
 		s.Type, s.Detail = "VECTOR", fmt.Sprintf("vectors in @%s within %g", n.Field, n.Max)
 	case query.Word:
 		s.Type, s.Detail = "TEXT", n.text
-		if n.stem != "" {
-			s.Type, s.Detail, s.Children = "UNION", "", []Step{{Type: "TEXT", Detail: n.text}, {Type: "TEXT", Detail: "+" + n.stem + "(expanded)"}}
-		}
-		if n.stem != "" && n.stem != n.text {
-			s.Children = append(s.Children, Step{Type: "TEXT", Detail: n.stem + "(expanded)"})
+		if expanded := n.expansions(); len(expanded) > 0 {
+			s.Type, s.Detail, s.Children = "UNION", "", append([]Step{{Type: "TEXT", Detail: n.text}}, expanded...)
 		}
 	default:
 		s.Type = map[query.Kind]string{query.Prefix: "PREFIX", query.Suffix: "SUFFIX", query.Infix: "INFIX",
@@ -84,6 +81,21 @@ func (p *Plan) describe(n *node) Step {
 		}
 	}
 	return s
+}
+
+// expansions returns the terms that a word stands for beside itself, in Redis's notation.
+func (n *node) expansions() (steps []Step) {
+	add := func(term string) { steps = append(steps, Step{Type: "TEXT", Detail: term + "(expanded)"}) }
+	if n.sound != "" {
+		add("<" + n.sound[1:])
+	}
+	if n.stem != "" {
+		add("+" + n.stem)
+	}
+	if n.stem != "" && n.stem != n.text {
+		add(n.stem)
+	}
+	return steps
 }
 
 // formatBound prints a bound of a range. An exclusive bound has been moved inside by the smallest step, which the usual

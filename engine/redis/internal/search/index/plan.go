@@ -44,9 +44,10 @@ type Plan struct {
 	yields  []*node // by position in Distances
 	leaves  []*node // those that have terms
 
-	allText, stemmed fieldMask
-	clauses          int
-	err              error
+	allText, stemmed, phonetic fieldMask
+	bySound                    *bool // the attribute $phonetic of the clause that is being compiled
+	clauses                    int
+	err                        error
 }
 
 // node is a clause with its fields resolved. A node of kind query.Or without children matches nothing.
@@ -57,6 +58,7 @@ type node struct {
 	mask     fieldMask // of a text clause
 	text     string    // normalized
 	stem     string    // of a word; "": the word is searched verbatim
+	sound    string    // of a word; see soundOf
 	phrase   bool
 	vector   vector.Vector
 	area     geo.Search
@@ -83,6 +85,7 @@ func NewPlan(def *Definition, q *query.Node, o Options) (*Plan, error) {
 		o.Language = def.Language
 	}
 	p := &Plan{def: def, options: o, allText: def.textMask(0), stemmed: def.textMask(NoStem)}
+	p.phonetic = p.allText.without(def.textMask(Phonetic))
 	mask := p.allText
 	if o.Fields != nil {
 		mask = p.maskOf(&query.Node{Fields: o.Fields}, false)
@@ -127,6 +130,10 @@ func (p *Plan) fail(err error) *node {
 
 // compile returns nil for a clause that consists of stop words.
 func (p *Plan) compile(q *query.Node, mask fieldMask) *node {
+	if outer := p.bySound; q.Phonetic != nil {
+		p.bySound = q.Phonetic
+		defer func() { p.bySound = outer }()
+	}
 	switch q.Kind {
 	case query.All:
 		return &node{Node: q}
@@ -273,6 +280,8 @@ func (p *Plan) compileTags(q *query.Node) *node {
 	return n
 }
 
+var errNotPhonetic = errors.New("field does not support phonetics")
+
 func (p *Plan) compileWord(q *query.Node, mask fieldMask, stem bool) *node {
 	n := &node{Node: q, field: -1, mask: mask, text: text.Fold(q.Text)}
 	if q.Kind == query.Word {
@@ -283,6 +292,12 @@ func (p *Plan) compileWord(q *query.Node, mask fieldMask, stem bool) *node {
 			return nil
 		case stem && n.text != "" && mask.and(p.stemmed) != fieldMask{}:
 			n.stem = p.options.Language.Stem(n.text)
+		}
+		switch indexed := mask.and(p.phonetic) != (fieldMask{}); {
+		case !indexed && p.bySound != nil && *p.bySound:
+			return p.fail(errNotPhonetic)
+		case indexed && stem && (p.bySound == nil || *p.bySound):
+			n.sound = soundOf(n.text)
 		}
 	}
 	if p.leaves = append(p.leaves, n); len(p.leaves) > query.MaxNodes {
@@ -340,7 +355,7 @@ func (n *node) highlights(p *Plan, word, stem string) bool {
 	case n.field >= 0:
 		return slices.ContainsFunc(n.children, func(c *node) bool { return c.highlights(p, word, stem) })
 	case n.Kind == query.Word:
-		return word == n.text || n.stem != "" && stem == n.stem
+		return word == n.text || n.stem != "" && stem == n.stem || n.sound != "" && soundOf(word) == n.sound
 	}
 	_, match := n.matcher(p.options.MinPrefix)
 	return match != nil && match(word)

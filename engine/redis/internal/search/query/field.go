@@ -10,10 +10,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/text"
 )
 
-var (
-	errPhonetic = errors.New("PHONETIC matching is not supported")
-	errShape    = errors.New("GEOSHAPE queries are not supported")
-)
+var errShape = errors.New("GEOSHAPE queries are not supported")
 
 // field parses a clause that starts with @.
 func (p *parser) field() *Node {

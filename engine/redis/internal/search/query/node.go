@@ -58,6 +58,8 @@ type Node struct {
 	Weight  float64 // 1 by default
 	Slop    int     // words that may stand between the children of And; negative: any number
 	InOrder bool
+	// Phonetic is the attribute $phonetic, which applies to all words of the clause; nil: as for the enclosing clause.
+	Phonetic *bool
 }
 
 // Circle is an area on the earth.

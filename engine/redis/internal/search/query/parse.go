@@ -221,9 +221,7 @@ func (p *parser) attributes(n *Node) {
 		case name == "inorder":
 			n.InOrder = p.boolean()
 		case name == "phonetic":
-			if p.boolean() {
-				p.fail(errPhonetic)
-			}
+			n.Phonetic = new(p.boolean())
 		case n.Vector != nil && p.vectorOption(n.Vector, name):
 		case p.err == nil:
 			p.at = start

@@ -30,33 +30,34 @@ import (
 // Language selects how text is split and stemmed.
 type Language struct {
 	Name        string
-	stem        func(*snowballstem.Env) bool
+	stem        func(word string) string
 	ideographic bool // each Han character is a word, and a run of them in a query is a phrase
 }
 
 // English is the default language.
-var English = &Language{Name: "english", stem: english.Stem}
+var English = &Language{Name: "english", stem: snowball(english.Stem)}
 
 var languages = []*Language{
 	English,
-	{Name: "chinese", stem: english.Stem, ideographic: true},
-	{Name: "arabic", stem: arabic.Stem},
-	{Name: "danish", stem: danish.Stem},
-	{Name: "dutch", stem: dutch.Stem},
-	{Name: "finnish", stem: finnish.Stem},
-	{Name: "french", stem: french.Stem},
-	{Name: "german", stem: german.Stem},
-	{Name: "hungarian", stem: hungarian.Stem},
-	{Name: "irish", stem: irish.Stem},
-	{Name: "italian", stem: italian.Stem},
-	{Name: "norwegian", stem: norwegian.Stem},
-	{Name: "portuguese", stem: portuguese.Stem},
-	{Name: "romanian", stem: romanian.Stem},
-	{Name: "russian", stem: russian.Stem},
-	{Name: "spanish", stem: spanish.Stem},
-	{Name: "swedish", stem: swedish.Stem},
-	{Name: "tamil", stem: tamil.Stem},
-	{Name: "turkish", stem: turkish.Stem},
+	{Name: "chinese", stem: snowball(english.Stem), ideographic: true},
+	{Name: "arabic", stem: snowball(arabic.Stem)},
+	{Name: "danish", stem: snowball(danish.Stem)},
+	{Name: "dutch", stem: snowball(dutch.Stem)},
+	{Name: "finnish", stem: snowball(finnish.Stem)},
+	{Name: "french", stem: snowball(french.Stem)},
+	{Name: "german", stem: snowball(german.Stem)},
+	{Name: "greek", stem: stemGreek},
+	{Name: "hungarian", stem: snowball(hungarian.Stem)},
+	{Name: "irish", stem: snowball(irish.Stem)},
+	{Name: "italian", stem: snowball(italian.Stem)},
+	{Name: "norwegian", stem: snowball(norwegian.Stem)},
+	{Name: "portuguese", stem: snowball(portuguese.Stem)},
+	{Name: "romanian", stem: snowball(romanian.Stem)},
+	{Name: "russian", stem: snowball(russian.Stem)},
+	{Name: "spanish", stem: snowball(spanish.Stem)},
+	{Name: "swedish", stem: snowball(swedish.Stem)},
+	{Name: "tamil", stem: snowball(tamil.Stem)},
+	{Name: "turkish", stem: snowball(turkish.Stem)},
 }
 
 // FindLanguage returns the language of a name in any case, or nil.
@@ -80,7 +81,13 @@ func (l *Language) Stem(word string) string {
 	if len(word) > maxStemmed || !utf8.ValidString(word) {
 		return word
 	}
-	env := snowballstem.NewEnv(word)
-	l.stem(env)
-	return env.Current()
+	return l.stem(word)
+}
+
+func snowball(stem func(*snowballstem.Env) bool) func(string) string {
+	return func(word string) string {
+		env := snowballstem.NewEnv(word)
+		stem(env)
+		return env.Current()
+	}
 }

@@ -3,6 +3,7 @@
 package text
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -41,6 +42,31 @@ func TestPatterns(t *testing.T) {
 	for pattern, want := range map[string]bool{"*": true, "caf?*s": true, `caf?\**`: true, "*?*?": true, "caf?": false, `\*s`: false} {
 		if MatchWildcard(pattern, "café*s") != want {
 			t.Errorf("wildcard %q: want %v", pattern, want)
+		}
+	}
+}
+
+func TestGreekFormsShareAStem(t *testing.T) {
+	seen := map[string]bool{}
+	for _, forms := range []string{"άνθρωπος ανθρώπου άνθρωποι ανθρώπων ανθρώπους ΆΝΘΡΩΠΟΣ", "θάλασσα θάλασσες θαλασσών",
+		"όνομα ονόματος ονόματα ονομάτων", "παιδί παιδιού παιδιά παιδιών", "πόλη πόλεις πόλεων", "περπατώ περπατούν περπάτησε"} {
+		var stems []string
+		for word := range strings.FieldsSeq(forms) {
+			stems = append(stems, FindLanguage("greek").Stem(Fold(word)))
+		}
+		if len(slices.Compact(slices.Clone(stems))) != 1 || seen[stems[0]] {
+			t.Errorf("%s: the stems are %q", forms, stems)
+		}
+		seen[stems[0]] = true
+	}
+}
+
+func TestPhonetic(t *testing.T) {
+	for pair := range strings.FieldsSeq(`jon=JN john=JN smith=SM0 schmidt=XMT thomas=TMS knight=NT laugh=LF michael=MKL
+		church=XRX accident=AKST edge=AJ xavier=SF jose=HS island=ALNT school=SKL filipowicz=FLPT breaux=PR thumb=0M
+		nation=NXN wright=RT jo= 1234= été=T`) {
+		if word, want, _ := strings.Cut(pair, "="); Phonetic(word) != want {
+			t.Errorf("%s: got %q, want %q", word, Phonetic(word), want)
 		}
 	}
 }

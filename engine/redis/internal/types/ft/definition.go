@@ -41,7 +41,7 @@ var flagNames = []string{"CASESENSITIVE", "SORTABLE", "UNF", "NOSTEM", "NOINDEX"
 // allowedFlags are by field type.
 var allowedFlags = []index.FieldFlags{
 	index.Text:    ^index.CaseSensitive,
-	index.Tag:     ^index.NoStem,
+	index.Tag:     ^(index.NoStem | index.Phonetic),
 	index.Numeric: index.Sortable | index.Unnormalized | index.NoIndex | index.IndexMissing,
 	index.Geo:     index.Sortable | index.Unnormalized | index.NoIndex | index.IndexMissing,
 	index.Vector:  index.Sortable | index.NoIndex | index.IndexMissing,
@@ -170,7 +170,8 @@ func parseFieldOption(a *arguments, f *index.Field) bool {
 	case f.Type == index.Text && a.take("WEIGHT"):
 		f.Weight = a.float(0, 1e9)
 	case f.Type == index.Text && a.take("PHONETIC"):
-		a.fail(unsupported("PHONETIC"))
+		a.choice("DM:EN", "DM:FR", "DM:PT", "DM:ES") // the same algorithm, as in Redis
+		f.Flags |= index.Phonetic
 	case f.Type == index.Tag && a.take("SEPARATOR"):
 		if f.Separator = a.text(); len(f.Separator) > 1 {
 			a.invalid("a single character")
@@ -295,7 +296,9 @@ func appendFields(words []string, def *index.Definition, fields []index.Field) [
 		words = append(words, f.Identifier, "AS", f.Name, f.Type.String())
 		switch {
 		case f.Type == index.Text:
-			words = append(words, "WEIGHT", formatFloat(f.Weight))
+			if words = append(words, "WEIGHT", formatFloat(f.Weight)); f.Has(index.Phonetic) {
+				words = append(words, "PHONETIC", "dm:en")
+			}
 		case f.Type == index.Tag && (f.Separator != "" || !def.JSON):
 			words = append(words, "SEPARATOR", f.Separator)
 		case f.Type == index.Vector:

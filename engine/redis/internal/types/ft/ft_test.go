@@ -385,3 +385,19 @@ func FuzzCommands(f *testing.F) {
 		}
 	})
 }
+
+func TestPhoneticFields(t *testing.T) {
+	newClient(t, "CONFIG SET search-timeout 0", "FT.CREATE i SCHEMA name TEXT PHONETIC dm:en city TEXT",
+		"HSET a name Jon city Smith", "HSET b name John city Smyth").script(`
+		FT.SEARCH i jon NOCONTENT SORTBY name => [2 b a]
+		FT.SEARCH i jon NOCONTENT VERBATIM => [1 a]
+		FT.SEARCH i ´"jon"´ NOCONTENT => [1 a]
+		FT.SEARCH i ´@name:(jon)=>{$phonetic:false}´ NOCONTENT DIALECT 2 => [1 a]
+		FT.SEARCH i smith NOCONTENT => [1 a]
+		FT.SEARCH i ´@city:(smith)=>{$phonetic:true}´ DIALECT 2 => -…does not support phonetics
+		FT.SEARCH i jon HIGHLIGHT RETURN 1 name SORTBY name LIMIT 0 1 => [2 b [name <b>John</b>]]
+		FT.EXPLAIN i jon => …<JN(expanded)…
+		DEL b
+		FT.SEARCH i john NOCONTENT => [1 a]
+		FT.CREATE j SCHEMA name TEXT PHONETIC soundex => -…DM:EN…`)
+}

@@ -178,10 +178,8 @@ func (r *recordReader) definition() (def *index.Definition, aliases []string) {
 }
 
 // redisFieldFlags are by the bits of a field's options.
-var redisFieldFlags = [...]index.FieldFlags{0: index.Sortable, 1: index.NoStem, 2: index.NoIndex, 5: index.Unnormalized,
-	6: index.SuffixTrie, 8: index.IndexEmpty, 9: index.IndexMissing}
-
-const phoneticOption = 1 << 3
+var redisFieldFlags = [...]index.FieldFlags{0: index.Sortable, 1: index.NoStem, 2: index.NoIndex, 3: index.Phonetic,
+	5: index.Unnormalized, 6: index.SuffixTrie, 8: index.IndexEmpty, 9: index.IndexMissing}
 
 func (r *recordReader) field() (f index.Field) {
 	f.Name = r.text()
@@ -194,9 +192,6 @@ func (r *recordReader) field() (f index.Field) {
 		if options>>bit&1 != 0 {
 			f.Flags |= flag
 		}
-	}
-	if options&phoneticOption != 0 {
-		r.refused = unsupported("PHONETIC")
 	}
 	switch kind {
 	case 1:
