@@ -26,22 +26,26 @@ tasks:
     desc: Install the test dependencies and run all tests (what CI runs)
     deps: [install, compile] # at the same time: installing mostly waits for the network
     cmds:
-      - task: lint
-      - task: lint:new
-      - task: lint:api
-      - task: lint:platforms
+      # The linters get the CPU time that the tests leave while they wait.
       # e2e/suite ends a single test that takes five minutes; a whole package may take as long as a busy machine needs.
       - |
         set -euo pipefail
-        others=$(go list {{.UNIT}} | grep -v '/engine/redis$' | xargs)
-        arena=$(e2e/arena-packages.sh {{.UNIT}} | xargs)
+        others=$(e2e/stage-packages.sh race {{.UNIT}} | grep -v '/engine/redis$' | xargs)
+        arena=$(e2e/stage-packages.sh arenadebug {{.UNIT}} | xargs)
+        race='CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 -vet=off -race -count=1 -timeout=60m'
+        lint=$(mktemp -d) && trap 'rm -rf "$lint"' EXIT
+        { nice -n 19 {{shellQuote .TASK_EXE}} lint lint:new lint:api lint:platforms >"$lint/log" 2>&1 && touch "$lint/passed"; } &
+        status=0
         CGO_ENABLED=0 go run ./e2e/suite \
-          'race=CGO_ENABLED=1 -vet=off -race -count=1 -timeout=60m ./engine/redis' \
+          "race=$race ./engine/redis" \
           "arenadebug=-vet=off -tags=arenadebug -count=1 -timeout=60m $arena" \
           -- \
-          "race=CGO_ENABLED=1 -vet=off -race -count=1 -timeout=60m $others" \
+          "race=$race $others" \
           -- \
-          'e2e=CACHESRV_BIN={{.BIN}} -vet=off -tags=chart -count=1 -p 2 -timeout=60m ./e2e/...'
+          'e2e=CACHESRV_BIN={{.BIN}} -vet=off -tags=chart -count=1 -p 2 -timeout=60m ./e2e/...' || status=1
+        wait || status=1
+        cat "$lint/log"
+        [ -e "$lint/passed" ] && exit $status
 
   compile:
     internal: true # the part of test that needs nothing installed; it must not walk e2e/node, where npm is writing
@@ -87,7 +91,7 @@ tasks:
 
   arenadebug:
     desc: Unit tests with poisoned and guarded memory blocks
-    cmds: ['go run ./e2e/suite "arenadebug=-tags=arenadebug $(e2e/arena-packages.sh {{.UNIT}})"']
+    cmds: ['go run ./e2e/suite "arenadebug=-tags=arenadebug $(e2e/stage-packages.sh arenadebug {{.UNIT}})"']
 
   e2e:
     desc: End-to-end tests of the binary with real clients and servers
