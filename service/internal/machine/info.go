@@ -8,6 +8,7 @@ import (
 	"net"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
@@ -49,6 +50,21 @@ type Info struct {
 	ReplID     string // replication ID
 	PrevReplID string // the ID before the last failover, valid up to PrevOffset
 	PrevOffset int64
+
+	Global GlobalInfo
+}
+
+// GlobalInfo is a server's part in a global datastore.
+type GlobalInfo struct {
+	Role      string // the global-role in effect; "" from an earlier release
+	Epoch     uint64
+	Upstream  string // host:port, if it is the shard's primary in a secondary region
+	LinkUp    bool
+	Syncing   bool // it receives a full sync from the primary region
+	LinkError string
+	Lag       time.Duration
+	Missing   int64  // the secondary regions that have not reported their slots to it
+	SavedCopy string // the file that it last saved before a full sync
 }
 
 func ParseInfo(info string) Info {
@@ -67,6 +83,9 @@ func ParseInfo(info string) Info {
 	s.GroupStatus, s.GroupReason = lines["group_status"], lines["group_status_reason"]
 	s.Fenceable = lines["lease_supported"] == "1"
 	s.ReplID, s.PrevReplID, s.PrevOffset = lines["master_replid"], lines["master_replid2"], number("second_repl_offset")-1
+	s.Global = GlobalInfo{Role: lines["global_role"], Epoch: uint64(number("global_epoch")), Upstream: lines["global_upstream"], LinkUp: lines["global_link_status"] == "up",
+		Syncing: lines["global_link_status"] == "sync", LinkError: lines["global_link_error"], Lag: time.Duration(number("global_lag_ms")) * time.Millisecond,
+		Missing: number("global_secondaries_missing"), SavedCopy: lines["repl_discarded_file"]}
 	if s.Replica {
 		s.Unfit = lines["slave_priority"] == "0"
 		s.Primary = net.JoinHostPort(lines["master_host"], lines["master_port"])

@@ -50,6 +50,8 @@ type Cache struct {
 
 	Public Publication `json:",omitzero"`
 
+	Membership *Membership `json:",omitempty"` // nil unless it is a member of a global datastore
+
 	CacheSpec
 	Operations
 	CacheStatus
@@ -154,6 +156,8 @@ type Shard struct {
 	Slots    string `json:",omitempty"` // in cluster mode
 	Endpoint string // the address of the current primary
 	Reader   string `json:",omitempty"`
+
+	Upstream UpstreamLink `json:",omitzero"` // in a secondary member of a global datastore
 }
 
 // Node is one server.
@@ -183,6 +187,7 @@ type NodeStatus struct {
 func (c *Cache) CopyAs(id string) *Cache {
 	n := *c
 	n.ID, n.PreferredSnapshotNode, n.Operations = id, "", Operations{}
+	n.Membership = nil
 	n.CacheStatus = CacheStatus{Status: StatusCreating, Formed: c.Formed, Leased: c.Leased, Fenceable: c.Fenceable}
 	return &n
 }

@@ -36,6 +36,9 @@ func (s *State) addressesInUse() map[string]bool {
 		for _, address := range c.Addresses() {
 			used[address] = true
 		}
+		for _, sh := range c.Shards {
+			used[sh.Upstream.Address] = true
+		}
 	}
 	return used
 }

@@ -17,6 +17,7 @@ type Observed struct {
 	impaired  map[records.Key]bool
 	warned    map[records.Key]bool
 	logErrors map[records.Key]string
+	members   map[string]records.MemberState
 }
 
 func setFlag[K comparable](flags *map[K]bool, key K, on bool) {
