@@ -11,6 +11,7 @@
 //   - machine: the interface to the processes and files of a host, and the local implementation.
 //   - hosts: Raft membership, leases, and the remote implementation of machine.
 //   - proxy: forwards connections to nodes on other hosts.
+//   - peers: calls and replication tunnels between paired regions.
 //   - zone: the DNS server for the names of endpoints.
 //   - audit: the log of changes and their callers.
 //   - backups, monitor: snapshots and restores; metrics and log delivery.

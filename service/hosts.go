@@ -5,6 +5,7 @@
 package service
 
 import (
+	"net"
 	"net/http"
 
 	"github.com/hashicorp/go-hclog"
@@ -72,6 +73,8 @@ type leader struct {
 	*controller.Manager
 	service *Service
 }
+
+func (l leader) ServeMesh(stream string, conn net.Conn) { l.service.state.Mesh.Serve(stream, conn) }
 
 func (l leader) Halt()  { l.service.state.Halt() }
 func (l leader) Close() { l.service.Close() }

@@ -23,6 +23,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/ec2"
 	"github.com/cachesrv/cachesrv/service/internal/machine"
 	"github.com/cachesrv/cachesrv/service/internal/monitor"
+	"github.com/cachesrv/cachesrv/service/internal/peers"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 	"github.com/cachesrv/cachesrv/service/internal/state"
 	"github.com/cachesrv/cachesrv/service/internal/sts"
@@ -47,6 +48,7 @@ type Options struct {
 	Domain           string // the DNS zone in which endpoints have names
 	DNS              string // the listen address for that zone
 	IssueCertificate bool   // this host uses TLSConfig, so the CA must exist
+	PeerListen       string // the listen address for paired regions; empty for none
 
 	ReplaceAfter time.Duration // how long a host may be unreachable before its nodes are rebuilt elsewhere
 	// DeferModifications makes changes without ApplyImmediately wait for the cache's maintenance window.
@@ -65,7 +67,8 @@ type Service struct {
 	manager *controller.Manager
 	lock    io.Closer // of the directory; nil if Hosts holds it
 	audit   *audit.Log
-	zone    *zone.Server // nil without a domain, or if Hosts serves it
+	regions *peers.Listeners // nil if Hosts holds them
+	zone    *zone.Server     // nil without a domain, or if Hosts serves it
 }
 
 // Open loads the records and adopts the running nodes. Only one service may use a directory.
@@ -82,9 +85,15 @@ func Open(o Options) (*Service, error) {
 	if err != nil {
 		return nil, err
 	}
+	regions, err := peers.Listen(o.PeerListen, o.Log)
+	if err != nil {
+		lock.Close()
+		return nil, err
+	}
 	var names *zone.Server
 	if o.Domain != "" {
 		if names, err = zone.Listen(o.DNS, o.Domain, func() bool { return true }, o.Log); err != nil {
+			regions.Close()
 			lock.Close()
 			return nil, err
 		}
@@ -92,9 +101,12 @@ func Open(o Options) (*Service, error) {
 	s, err := start(o, machine.NewLocal(o.Dir, o.Program, o.Log), nil)
 	if err != nil {
 		names.Close()
+		regions.Close()
 		lock.Close()
 		return nil, err
 	}
+	s.regions = regions
+	regions.Start(s.state.Mesh.Serve)
 	if s.lock, s.zone = lock, names; names != nil {
 		self := map[string]*records.Host{"": {Advertise: o.Advertise}}
 		s.state.Start("DNS zone", func() { s.state.Follow(func() { names.Update("", self, s.state.Caches()) }) })
@@ -118,6 +130,8 @@ func start(o Options, local *machine.Local, fleet state.Fleet) (*Service, error)
 	s.Start("log delivery", func() { monitor.DeliverLogs(s) })
 	s.Start("certificate authority", s.WatchAuthority)
 	s.Start("notifications", s.PublishNotifications)
+	s.Mesh.Prepare() // before the first request
+	s.Start("regions", s.Mesh.Run)
 	return &Service{state: s, manager: manager, audit: &audit.Log{Dir: filepath.Join(o.Dir, datadir.AuditDir, s.HostID()), Fallback: o.Log}}, nil
 }
 
@@ -126,6 +140,7 @@ func (s *Service) Close() {
 	s.zone.Close()
 	s.state.Close()
 	if s.lock != nil {
+		s.regions.Close()
 		s.lock.Close()
 	}
 }

@@ -70,6 +70,7 @@ stops, and it adopts them again when it starts.`,
 	flags.StringVar(&o.DNS, "dns-listen", ":4553", "listen address of the DNS server for --domain")
 	flags.BoolVar(&stopCaches, "stop-caches", false, "shut down the caches cleanly when the service stops, as is needed in a container")
 	flags.StringVar(&o.Region, "region", "us-east-1", "region used in resource names and availability zones")
+	flags.StringVar(&o.PeerListen, "peer-listen", "", "listen address for the services of paired regions, such as :4568")
 	flags.StringVar(&o.Addresses, "addresses", "127.10.0.0/16", "range of local addresses from which cache endpoints are allocated")
 	flags.StringVar(&o.Dir, "dir", "/var/lib/cachesrv/service", "data directory of the service and all its caches")
 	buckets.add(c) // where snapshots can go to, and come from
@@ -86,6 +87,7 @@ stops, and it adopts them again when it starts.`,
 	}
 	stop.Flags().StringVar(&o.Dir, "dir", "/var/lib/cachesrv/service", "data directory of the service")
 	c.AddCommand(stop, serviceAllowCommand(), serviceHostsCommand(), serviceCostsCommand(), serviceRecoverCommand(), serviceCACommand(), serviceCertificateCommand())
+	c.AddCommand(servicePairCommand(), serviceRegionsCommand(), serviceUnpairCommand())
 	return c
 }
 

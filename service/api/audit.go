@@ -127,7 +127,7 @@ func (p auditParameters) add(path string, m Member, v reflect.Value) {
 // addText keeps a text only if the name of its member shows that it is no secret, so a new member is redacted.
 func (p auditParameters) addText(path, member, text string, enumerated bool) {
 	member = strings.ToLower(member)
-	public := slices.ContainsFunc([]string{"id", "ids", "name", "names", "arn", "arns", "engine", "version", "nodetype", "zone", "zones", "window", "networks", "cidrip", "toadd", "toremove"},
+	public := slices.ContainsFunc([]string{"id", "ids", "name", "names", "arn", "arns", "engine", "version", "nodetype", "zone", "zones", "window", "networks", "cidrip", "toadd", "toremove", "fingerprint", "addresses", "region"},
 		func(suffix string) bool { return strings.HasSuffix(member, suffix) })
 	secret := slices.ContainsFunc([]string{"token", "password", "secret"}, func(word string) bool { return strings.Contains(member, word) })
 	if !enumerated && (!public || secret) {

@@ -56,6 +56,7 @@ var ElastiCache = &Model{
 		NewAction[DescribeEventsInput, DescribeEventsOutput]("DescribeEvents"),
 		NewFilledAction[DescribeGlobalReplicationGroupsInput, DescribeGlobalReplicationGroupsOutput, DescribeGlobalReplicationGroupsResult]("DescribeGlobalReplicationGroups"),
 		NewAction[DescribeHostsInput, DescribeHostsOutput]("DescribeHosts"),
+		NewAction[DescribePairedRegionsInput, DescribePairedRegionsOutput]("DescribePairedRegions"),
 		NewAction[DescribeReplicationGroupsInput, DescribeReplicationGroupsOutput]("DescribeReplicationGroups"),
 		NewFilledAction[DescribeReservedCacheNodesInput, DescribeReservedCacheNodesOutput, ReservedCacheNodeMessage]("DescribeReservedCacheNodes"),
 		NewFilledAction[DescribeReservedCacheNodesOfferingsInput, DescribeReservedCacheNodesOfferingsOutput, ReservedCacheNodesOfferingMessage]("DescribeReservedCacheNodesOfferings"),
@@ -82,6 +83,7 @@ var ElastiCache = &Model{
 		NewAction[ModifyServerlessCacheInput, ModifyServerlessCacheOutput]("ModifyServerlessCache"),
 		NewAction[ModifyUserInput, ModifyUserOutput]("ModifyUser"),
 		NewAction[ModifyUserGroupInput, ModifyUserGroupOutput]("ModifyUserGroup"),
+		NewAction[PairRegionInput, PairRegionOutput]("PairRegion"),
 		NewAction[PurchaseReservedCacheNodesOfferingInput, PurchaseReservedCacheNodesOfferingOutput]("PurchaseReservedCacheNodesOffering"),
 		NewAction[RebalanceSlotsInGlobalReplicationGroupInput, RebalanceSlotsInGlobalReplicationGroupOutput]("RebalanceSlotsInGlobalReplicationGroup"),
 		NewAction[RebootCacheClusterInput, RebootCacheClusterOutput]("RebootCacheCluster"),
@@ -93,5 +95,6 @@ var ElastiCache = &Model{
 		NewAction[SwitchEngineInput, SwitchEngineOutput]("SwitchEngine"),
 		NewAction[TestFailoverInput, TestFailoverOutput]("TestFailover"),
 		NewAction[TestMigrationInput, TestMigrationOutput]("TestMigration"),
+		NewAction[UnpairRegionInput, UnpairRegionOutput]("UnpairRegion"),
 	},
 }

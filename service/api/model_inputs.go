@@ -331,6 +331,10 @@ type DescribeGlobalReplicationGroupsInput struct {
 type DescribeHostsInput struct {
 }
 
+type DescribePairedRegionsInput struct {
+	ShowStatus *bool
+}
+
 type DescribeReplicationGroupsInput struct {
 	ReplicationGroupId string
 	MaxRecords         *int
@@ -578,6 +582,13 @@ type ModifyUserGroupInput struct {
 	Engine          string
 }
 
+type PairRegionInput struct {
+	RegionName     string   `required:"true"`
+	Fingerprint    string   `required:"true"`
+	Addresses      []string `required:"true" item:"member"`
+	FixedAddresses *bool
+}
+
 type PurchaseReservedCacheNodesOfferingInput struct {
 	ReservedCacheNodesOfferingId string `required:"true"`
 	ReservedCacheNodeId          string
@@ -634,4 +645,8 @@ type TestFailoverInput struct {
 type TestMigrationInput struct {
 	ReplicationGroupId       string                 `required:"true"`
 	CustomerNodeEndpointList []CustomerNodeEndpoint `required:"true" item:"member"`
+}
+
+type UnpairRegionInput struct {
+	RegionName string `required:"true"`
 }

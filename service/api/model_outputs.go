@@ -168,6 +168,13 @@ type DescribeHostsOutput struct {
 	Hosts []Host `item:"member"`
 }
 
+type DescribePairedRegionsOutput struct {
+	RegionName    string
+	Fingerprint   string
+	Addresses     []string       `item:"member"`
+	PairedRegions []PairedRegion `item:"member"`
+}
+
 type DescribeReplicationGroupsOutput struct {
 	Marker            string
 	ReplicationGroups []ReplicationGroup `item:"ReplicationGroup"`
@@ -281,6 +288,10 @@ type ModifyUserOutput = User
 
 type ModifyUserGroupOutput = UserGroup
 
+type PairRegionOutput struct {
+	PairedRegion *PairedRegion
+}
+
 type PurchaseReservedCacheNodesOfferingOutput struct {
 	ReservedCacheNode *ReservedCacheNode
 }
@@ -318,4 +329,8 @@ type TestFailoverOutput struct {
 
 type TestMigrationOutput struct {
 	ReplicationGroup *ReplicationGroup
+}
+
+type UnpairRegionOutput struct {
+	PairedRegion *PairedRegion
 }

@@ -370,6 +370,17 @@ type NotificationConfiguration struct {
 	TopicStatus string
 }
 
+type PairedRegion struct {
+	RegionName            string
+	Fingerprint           string
+	Addresses             []string `item:"member"`
+	FixedAddresses        *bool
+	PairTime              time.Time
+	Status                string
+	StatusMessage         string
+	RoundTripMilliseconds *int
+}
+
 type Parameter struct {
 	ParameterName        string
 	ParameterValue       string

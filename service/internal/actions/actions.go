@@ -65,6 +65,10 @@ func ElastiCache(s *state.State) api.Table {
 		"DescribeAllowedNetworks": handle(s, describeAllowedNetworks),
 		"DescribeHosts":           handle(s, describeHosts),
 
+		"DescribePairedRegions": handle(s, describePairedRegions),
+		"PairRegion":            handle(s, pairRegion),
+		"UnpairRegion":          handle(s, unpairRegion),
+
 		"CreateCacheSubnetGroup":    handle(s, createCacheSubnetGroup),
 		"ModifyCacheSubnetGroup":    handle(s, modifyCacheSubnetGroup),
 		"DeleteCacheSubnetGroup":    handle(s, deleteCacheSubnetGroup),

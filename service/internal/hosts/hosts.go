@@ -30,6 +30,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/ca"
 	"github.com/cachesrv/cachesrv/service/internal/datadir"
 	"github.com/cachesrv/cachesrv/service/internal/machine"
+	"github.com/cachesrv/cachesrv/service/internal/peers"
 	"github.com/cachesrv/cachesrv/service/internal/proxy"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 	"github.com/cachesrv/cachesrv/service/internal/state"
@@ -41,6 +42,8 @@ type Leader interface {
 	http.Handler
 	// Heartbeat renews the lease of a host and returns the primaries on it.
 	Heartbeat(id string, what records.Host) (primaries []string, err error)
+	// ServeMesh is peers.Mesh.Serve.
+	ServeMesh(stream string, conn net.Conn)
 	// Halt tells all goroutines to stop, and Close waits for them.
 	Halt()
 	Close()
@@ -62,10 +65,11 @@ type Hosts struct {
 	agent      *agent
 	secret     atomic.Pointer[string] // see watchSecret
 
-	rpc       *http.Transport    // to agents
-	api       *http.Transport    // to the leader
-	listeners [2]*streamListener // for the connections of rpc and api
+	rpc       *http.Transport // to agents
+	api       *http.Transport // to the leader
+	listeners [2]*proxy.Queue // for the connections of rpc and api
 	proxy     *proxy.Proxy
+	regions   *peers.Listeners
 	zone      *zone.Server // nil without a domain
 
 	logChanged chan struct{} // the replicated state has changed
@@ -105,7 +109,16 @@ func Open(o state.Options, at HostOptions, serve OpenLeader) (h *Hosts, err erro
 	if at, err = resolveOptions(&o, at); err != nil {
 		return nil, err
 	}
-	h = &Hosts{o: o, at: at, openLeader: serve, log: o.Log, lock: lock, opened: make(chan struct{}), local: machine.NewLocal(o.Dir, o.Program, o.Log), logChanged: make(chan struct{}, 1), leased: make(chan struct{}), leadDone: make(chan struct{})}
+	regions, err := peers.Listen(o.PeerListen, o.Log)
+	if err != nil {
+		return nil, err
+	}
+	defer func() {
+		if err != nil {
+			regions.Close()
+		}
+	}()
+	h = &Hosts{o: o, at: at, regions: regions, openLeader: serve, log: o.Log, lock: lock, opened: make(chan struct{}), local: machine.NewLocal(o.Dir, o.Program, o.Log), logChanged: make(chan struct{}, 1), leased: make(chan struct{}), leadDone: make(chan struct{})}
 	h.ctx, h.stop = context.WithCancel(context.Background())
 	h.quit = h.ctx.Done()
 	h.agent = newAgent(h.local)
@@ -141,12 +154,13 @@ func Open(o state.Options, at HostOptions, serve OpenLeader) (h *Hosts, err erro
 		return nil, err
 	}
 	for i, routes := range []http.Handler{h.agentRoutes(), http.HandlerFunc(h.serveForwarded)} {
-		d := newStreamListener(at.Address)
+		d := proxy.NewQueue(at.Address)
 		h.listeners[i] = d
 		server := &http.Server{Handler: routes, ReadHeaderTimeout: requestTime, IdleTimeout: time.Minute}
 		h.start("connections of other hosts", func() { _ = server.Serve(d) })
 	}
 	close(h.opened)
+	h.regions.Start(h.deliverToMesh)
 	h.start("lead", h.lead)
 	h.start("lease", func() { h.renew(!known) })
 	h.start("secret", h.watchSecret)
@@ -177,6 +191,7 @@ func (h *Hosts) Close() {
 	h.member.Close()
 	h.proxy.Close()
 	h.all.Wait()
+	h.regions.Close()
 	h.lock.Close()
 }
 
@@ -297,7 +312,7 @@ func (h *Hosts) endTerm() {
 
 func (h *Hosts) describe() records.Host {
 	return records.Host{Address: h.at.Address, Zone: h.at.Zone, Memory: h.o.Memory, Dir: h.o.Dir,
-		Advertise: h.o.Advertise, Domain: h.o.Domain, IssueCertificate: h.o.IssueCertificate}
+		Advertise: h.o.Advertise, Domain: h.o.Domain, IssueCertificate: h.o.IssueCertificate, PeerAddress: h.peerAddress()}
 }
 
 // upToDate reports whether this host is in contact with the Raft leader.

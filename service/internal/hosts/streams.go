@@ -9,17 +9,17 @@ import (
 	"net"
 	"net/http"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/cachesrv/cachesrv/service/internal/proxy"
 )
 
-// The names of streams. streamNode is followed by a node's ID.
+// The names of streams. streamNode is followed by a node's ID, and streamMesh by a name from package peers.
 const (
 	streamAPI  = "api"
 	streamRPC  = "orders"
 	streamNode = "node "
+	streamMesh = "mesh "
 )
 
 // acceptStream dispatches an incoming stream by its name.
@@ -32,11 +32,13 @@ func (h *Hosts) acceptStream(what string, conn net.Conn) {
 	}
 	switch node, isNode := strings.CutPrefix(what, streamNode); {
 	case what == streamRPC:
-		h.listeners[0].take(conn)
+		h.listeners[0].Put(conn)
 	case what == streamAPI:
-		h.listeners[1].take(conn)
+		h.listeners[1].Put(conn)
 	case isNode:
 		h.toNode(node, conn)
+	case strings.HasPrefix(what, streamMesh):
+		h.serveMesh(what[len(streamMesh):], conn)
 	default:
 		h.proxy.ServeStream(what, conn)
 	}
@@ -66,43 +68,3 @@ func (h *Hosts) transport(what string) *http.Transport {
 		},
 	}
 }
-
-// streamListener is a net.Listener for one kind of stream.
-type streamListener struct {
-	at    string
-	conns chan net.Conn
-	shut  chan struct{}
-	once  sync.Once
-}
-
-func newStreamListener(at string) *streamListener {
-	return &streamListener{at: at, conns: make(chan net.Conn), shut: make(chan struct{})}
-}
-
-func (d *streamListener) take(conn net.Conn) {
-	select {
-	case d.conns <- conn:
-	case <-d.shut:
-		conn.Close()
-	}
-}
-
-func (d *streamListener) Accept() (net.Conn, error) {
-	select {
-	case conn := <-d.conns:
-		return conn, nil
-	case <-d.shut:
-		return nil, net.ErrClosed
-	}
-}
-
-func (d *streamListener) Close() error {
-	d.once.Do(func() { close(d.shut) })
-	return nil
-}
-
-func (d *streamListener) Addr() net.Addr { return d }
-
-func (d *streamListener) Network() string { return "tcp" }
-
-func (d *streamListener) String() string { return d.at }

@@ -57,6 +57,8 @@ type Host struct {
 	Advertise        string `json:",omitempty"`
 	Domain           string `json:",omitempty"`
 	IssueCertificate bool   `json:",omitempty"`
+
+	PeerAddress string `json:",omitempty"` // where paired regions reach it
 }
 
 var zoneName = regexp.MustCompile(`^[a-z]{2,4}(-[a-z]+){1,3}-[0-9]{1,2}(-[a-z0-9]+){0,4}[a-z]$`)

@@ -51,6 +51,8 @@ type tables struct {
 	updates         map[string]*ServiceUpdate
 	reservations    map[string]*Reservation
 	globals         map[string]*GlobalDatastore
+	regions         map[string]*Region
+	identities      map[string]*Identity
 	hosts           map[string]*Host
 	files           map[string]*string
 
@@ -74,6 +76,8 @@ func loadTables(from Backend, multiHost bool) (*tables, error) {
 	err = loadTable(from, tableUpdates, &t.updates, err)
 	err = loadTable(from, tableReservations, &t.reservations, err)
 	err = loadTable(from, tableGlobals, &t.globals, err)
+	err = loadTable(from, tableRegions, &t.regions, err)
+	err = loadTable(from, tableIdentity, &t.identities, err)
 	if multiHost {
 		err = loadTable(from, TableHosts, &t.hosts, err)
 		err = loadTable(from, TableFiles, &t.files, err)

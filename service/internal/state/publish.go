@@ -19,6 +19,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/service/api"
 	"github.com/cachesrv/cachesrv/service/internal/datadir"
+	"github.com/cachesrv/cachesrv/service/internal/peers"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
 
@@ -53,6 +54,9 @@ func (o Options) Normalize() (Options, error) {
 		return o, fmt.Errorf("--advertise: %q is not a host name or an IP address that clients can connect to; omit any port", o.Advertise)
 	case notIP != nil && o.Domain != "":
 		return o, fmt.Errorf("--advertise: with --domain it must be the IP address that the names resolve to, not %q", o.Advertise)
+	}
+	if _, _, ok := peers.SplitAddress(o.PeerListen); !ok && o.PeerListen != "" {
+		return o, fmt.Errorf("--peer-listen: %q is not a listen address with a fixed port, such as :4568", o.PeerListen)
 	}
 	_, err := parsePorts(o.Ports)
 	return o, err

@@ -19,6 +19,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/ca"
 	"github.com/cachesrv/cachesrv/service/internal/datadir"
 	"github.com/cachesrv/cachesrv/service/internal/machine"
+	"github.com/cachesrv/cachesrv/service/internal/peers"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 	"github.com/cachesrv/cachesrv/service/journal"
 	"github.com/cachesrv/cachesrv/service/metrics"
@@ -41,6 +42,7 @@ type Options struct {
 	Domain           string
 	DNS              string
 	IssueCertificate bool
+	PeerListen       string
 
 	ReplaceAfter       time.Duration
 	DeferModifications bool
@@ -56,6 +58,8 @@ type State struct {
 	CA         *ca.Authority
 	Local      *machine.Local
 	Fleet      Fleet // nil in a single-host service
+	Mesh       *peers.Mesh
+	Peers      peers.Link // Mesh, unless a test has replaced it
 	Observed   *Observed
 	Events     *journal.Journal[Event]
 	Activities *journal.Journal[records.Activity]
@@ -121,6 +125,7 @@ func Open(o Options, here *machine.Local, fleet Fleet) (_ *State, err error) {
 	if s.View, err = records.OpenStore(backend, fleet != nil); err != nil {
 		return nil, err
 	}
+	s.openMesh()
 	if err := s.recoverDirectory(); err != nil {
 		return nil, err
 	}
