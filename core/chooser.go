@@ -147,7 +147,7 @@ func (ch *chooser) pickSpace(s *Store, i, from, to int, volatile bool) (picked, 
 	total := 0
 	for pos := from; pos < to; pos++ {
 		ks := s.shards[i].spaces[pos]
-		if ks == nil || !s.usesAt(pos) || s.asideAt(i*s.perShard()+pos&int(s.slots)) {
+		if ks == nil || !s.usesAt(pos) || s.exemptAt(i*s.perShard()+pos&int(s.slots)) {
 			continue
 		}
 		n := ks.tab.Len()

@@ -257,7 +257,7 @@ func (s *Store) exchange(ks *keyspace, p *table.Probe, old, now Item) {
 // change to the key would be applied to an empty value.
 func (s *Store) mayEvict(it Item, hash uint64) bool {
 	p := s.evictor.current()
-	return p.Samples() > 0 && (!p.Volatile() || it.ExpireAt() != 0) && !s.holdsExpiry() && !s.asideAt(s.placeOf(hash))
+	return p.Samples() > 0 && (!p.Volatile() || it.ExpireAt() != 0) && !s.holdsExpiry() && !s.exemptAt(s.placeOf(hash))
 }
 
 func (s *Store) evictUnreadable(db int, k Key, p *table.Probe, stub Item) {

@@ -18,7 +18,7 @@ type KeyHash struct {
 func (t *Tx) MayEvict() bool { return !t.replays && !t.s.holdsExpiry() }
 
 // EvictAmong removes one of the keys, whatever the store's policy is: an expired one, or else the least recently used.
-// It skips keys that are gone, hidden, or locked for long; ok is false if none was removed. Call it as MakeRoom.
+// It skips keys that are gone, hidden, frozen, or locked for long; ok is false if none was removed. Call it as MakeRoom.
 func (t *Tx) EvictAmong(keys []KeyHash) (why RemoveReason, ok bool) {
 	s, policy := t.s, t.s.evictor.current().Policy
 	var victim evict.Candidate
@@ -50,7 +50,7 @@ func (t *Tx) EvictAmong(keys []KeyHash) (why RemoveReason, ok bool) {
 
 func (s *Store) candidateOf(k KeyHash) (c evict.Candidate, ok bool) {
 	shard, place := int(k.Hash>>s.shift), s.placeOf(k.Hash)
-	if s.asideAt(place) || !s.tryLock(shard) {
+	if s.exemptAt(place) || !s.tryLock(shard) {
 		return c, false
 	}
 	sh := &s.shards[shard]

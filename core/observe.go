@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"github.com/cachesrv/cachesrv/core/table"
 )
 
 // observers hang on a shard from the first moment that somebody wants to know of changes of its keys. mu guards what is in them, below the
@@ -93,7 +95,12 @@ func (t *Tx) Kept(w *Watch) bool {
 		if w.Broken() {
 			return false
 		}
-		t.find(w.keys[i].db, Key{Name: w.keys[i].name, Hash: w.keys[i].hash})
+		var p table.Probe
+		if db, k := w.keys[i].db, (Key{Name: w.keys[i].name, Hash: w.keys[i].hash}); !t.s.frozenAt(t.s.placeOf(k.Hash)) {
+			t.findAt(db, k, &p)
+		} else if t.isDue(&p, t.meet(db, k, &p)) {
+			return false
+		}
 	}
 	return !w.Broken()
 }

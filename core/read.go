@@ -89,7 +89,7 @@ func (t *Tx) removeDue(ks *keyspace, db int, p *table.Probe, it Item) {
 // a command may go on to write what follows from that.
 func (t *Tx) dueForReader(db int, k Key, p *table.Probe, it Item) {
 	switch ks := t.s.space(db, k); {
-	case t.s.holdsExpiry():
+	case t.s.holdsExpiry() || t.s.frozenAt(t.s.placeOf(k.Hash)):
 	case t.s.attaching.Load() || !t.s.askFor(ks, p.Index()):
 		t.removeDue(ks, db, p, it)
 	case t.s.journal != nil:

@@ -49,6 +49,7 @@ type Store struct {
 	held     atomic.Bool                               // HoldExpiry
 	heldFrom atomic.Int64                              // HoldExpiryFrom
 	aside    atomic.Pointer[Slots]                     // SetAside; nil: none
+	frozen   atomic.Pointer[Slots]                     // Freeze; nil: none
 	active   atomic.Bool                               // the sweeper runs
 
 	tier  *tier // set before use, nil without data tiering

@@ -229,9 +229,9 @@ func (s *Store) fire(t *timers, db int, hash uint32, now int64, budget *int) (re
 	return removed
 }
 
-// postpone queues an entry again if its slot is aside, or a snapshot has to read its bucket first.
+// postpone queues an entry again if its slot is hidden or frozen, or a snapshot has to read its bucket first.
 func (s *Store) postpone(ks *keyspace, hash uint32, now int64) bool {
-	if s.asideEntry(ks, hash) {
+	if s.exemptEntry(ks, hash) {
 		ks.wheel.add(s, hash, s.sweeper.unit(now+asideLook))
 		return true
 	}

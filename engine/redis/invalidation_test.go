@@ -269,7 +269,7 @@ func TestPendingEventsLeaveWithTheLastSlots(t *testing.T) {
 	eventually(t, "the source waits for its backlog", func() bool {
 		e.pause.mu.Lock()
 		defer e.pause.mu.Unlock()
-		return e.pause.draining() && len(e.pause.moving) == 2 // without the full pause
+		return slices.ContainsFunc(e.pause.moving, func(h *slotHold) bool { return h.drains }) && len(e.pause.moving) == 2 // without the full pause
 	})
 	(<-stalled)()
 	if handed, why := p.outcome(t, move); !handed {

@@ -132,7 +132,7 @@ func (e *Engine) holdEarly(on bool) {
 
 // judgeExpiry has the store leave what is due where it is while data is loaded or imported, this is a replica, or clients are paused. pause.mu is held.
 func (e *Engine) judgeExpiry() {
-	e.store.HoldExpiry(e.pause.early || e.pause.still || e.pause.draining() || e.repl.Replica.Following.Load() || e.importing() || e.pause.end.After(time.Now()))
+	e.store.HoldExpiry(e.pause.early || e.pause.still || e.repl.Replica.Following.Load() || e.importing() || e.pause.end.After(time.Now()))
 }
 
 // goOn ends a pause; pause.mu is held.

@@ -12,11 +12,9 @@ import (
 
 // slotHold is one of the reasons for a pause.
 type slotHold struct {
-	slots *core.Slots
-	reads bool // pauses read-only requests too
-
-	// drains lets background writes pass, and suspends expiry and eviction, which would cause more of them.
-	drains bool
+	slots  *core.Slots
+	reads  bool // pauses read-only requests too
+	drains bool // lets background writes pass
 }
 
 // holdSlots pauses requests for slots until letGo is called. When it returns, no such request is still running.
@@ -27,9 +25,8 @@ func (e *Engine) holdSlots(slots *core.Slots, reads bool) (letGo func()) {
 func (e *Engine) addSlotHold(h *slotHold) (letGo func()) {
 	p := &e.pause
 	p.mu.Lock()
-	if p.moving = append(p.moving, h); h.drains {
-		e.judgeExpiry()
-	}
+	p.moving = append(p.moving, h)
+	e.freezeHeldSlots()
 	e.alert.Or(command.AlertPause)
 	p.mu.Unlock()
 	e.shared.Drain()
@@ -37,13 +34,23 @@ func (e *Engine) addSlotHold(h *slotHold) (letGo func()) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.moving = slices.DeleteFunc(p.moving, func(o *slotHold) bool { return o == h })
+		e.freezeHeldSlots()
 		e.reconsider()
 	})
 }
 
-// draining reports whether a hold suspends expiry. mu is held.
-func (p *pause) draining() bool {
-	return slices.ContainsFunc(p.moving, func(h *slotHold) bool { return h.drains })
+// freezeHeldSlots suspends expiry and eviction in the paused slots. The target of a handover would not learn of such a
+// removal: it would keep the key, and report its removal a second time. pause.mu is held.
+func (e *Engine) freezeHeldSlots() {
+	if len(e.pause.moving) == 0 {
+		e.store.Freeze(nil)
+		return
+	}
+	var held core.Slots
+	for _, h := range e.pause.moving {
+		held.Join(h.slots)
+	}
+	e.store.Freeze(&held)
 }
 
 // holds reports whether a request must wait: it has a key in the slots, or it may write without naming its keys.

@@ -25,8 +25,9 @@ type Host interface {
 	HoldWrites()
 	ReleaseWrites()
 	// HoldSlots suspends writes, and optionally reads, for some slots until release. It waits for running requests.
+	// Keys in the slots neither expire nor are evicted meanwhile.
 	HoldSlots(slots *core.Slots, reads bool) (release func())
-	// DrainSlots is HoldSlots for the writes of clients only. It also suspends expiry and eviction.
+	// DrainSlots is HoldSlots for the writes of clients only.
 	DrainSlots(slots *core.Slots) (release func())
 	// RedirectBlocked wakes the blocked clients whose keys this node no longer serves.
 	RedirectBlocked()

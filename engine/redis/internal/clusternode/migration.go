@@ -144,6 +144,9 @@ func (m *Migrations) End(id string, handed bool, reason string) {
 	default:
 		j.enter(moveFailed, reason)
 	}
+	if handed && j.Exports { // hides the keys before the job lets them expire again
+		m.Drop(&j.Slots)
+	}
 	j.handedOver = handed
 	close(j.Decided)
 	if disconnect := j.Disconnect.Load(); disconnect != nil {

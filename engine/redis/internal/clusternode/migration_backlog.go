@@ -54,6 +54,15 @@ func (j *MigrationJob) awaitBacklog(late <-chan time.Time) error {
 	}
 }
 
+// settleBacklog waits until the backlog is as durable as an acknowledged write. The target has the removals but not their
+// events, which a failover of the source would otherwise lose.
+func (j *MigrationJob) settleBacklog() error {
+	if _, inUse := j.Owner.node.backlog(); !inUse {
+		return nil
+	}
+	return j.settle("the source cannot persist its key events")
+}
+
 // backlog combines the families' Aux.Backlog.
 func (n *Node) backlog() (writes int, inUse bool) {
 	for aux := range n.table.EachAux {

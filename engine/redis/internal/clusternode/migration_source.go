@@ -91,6 +91,9 @@ func (j *MigrationJob) export() (release func(), err error) {
 	if err := s.forward(node.repl.Changes.End()); err != nil {
 		return release, err
 	}
+	if err := j.settleBacklog(); err != nil {
+		return release, err
+	}
 	if err := s.confirm(true, handoverTimeout); err != nil {
 		return release, err
 	}

@@ -166,7 +166,7 @@ func (f *slotFetch) seen(words [][]byte) {
 func (f *slotFetch) acknowledge() error {
 	j, state := f.j, MoveFollows
 	if f.last {
-		if err := f.settle(); err != nil {
+		if err := j.settle("the target cannot persist the migrated data"); err != nil {
 			return err
 		}
 		f.hold()
@@ -179,18 +179,18 @@ func (f *slotFetch) acknowledge() error {
 	return f.conn.AnswerSlots(j.ID, question)
 }
 
-// settle waits until the durability gate would release replies for all data received.
-func (f *slotFetch) settle() error {
-	node := f.j.Owner.node
+// settle waits until the durability gate would release replies for all changes so far. failure starts its error.
+func (j *MigrationJob) settle(failure string) error {
+	node := j.Owner.node
 	pos, gate := node.repl.Changes.End(), replication.ReplyGate{File: node.data.Log(), Group: &node.repl.Group}
 	for gate.Settle(pos); ; time.Sleep(time.Millisecond) {
 		switch gate.Reach(pos) {
 		case engine.Open:
 			return nil
 		case engine.Never:
-			return errors.New("the target cannot persist the migrated data: writes to its append-only file are failing")
+			return errors.New(failure + ": writes to its append-only file are failing")
 		}
-		if f.j.over() || node.data.Closing() {
+		if j.over() || node.data.Closing() {
 			return replication.ErrSuperseded
 		}
 	}

@@ -97,6 +97,14 @@ func (n shard) Imports(slot int) bool {
 		slices.ContainsFunc(r.Marks, func(o cluster.Opening) bool { return o.Import && o.Slot == slot })
 }
 
+// Foreign implements command.Shards.
+func (n shard) Foreign(slot int) bool {
+	r := n.Routes.Load()
+	owner := r.ShardOf(slot)
+	return owner != nil && r.Shard != nil && owner != r.Shard && !r.Stale &&
+		len(r.open[slot]) == 0 && !r.marked.Has(slot) && !r.Shard.Strays.Has(slot)
+}
+
 // departure holds the last routes of the cluster that this node has left.
 type departure struct {
 	*Routes

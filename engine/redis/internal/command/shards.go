@@ -27,6 +27,8 @@ type Shards interface {
 	Served() *core.Slots
 	// Imports reports whether this shard imports a slot key by key.
 	Imports(slot int) bool
+	// Foreign reports whether this node's keys in a slot can only be leftover copies of another shard's.
+	Foreign(slot int) bool
 	// Migrating reports whether slots of this shard are being migrated as a whole.
 	Migrating() bool
 	// Scatter starts an Engine.Call on the primaries of the other shards. gather, which must be called outside of the

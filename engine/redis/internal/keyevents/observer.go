@@ -92,7 +92,13 @@ func (s *state) kindOf(c core.Change) (kind int, ok bool) {
 	default:
 		return 0, false
 	}
-	return kind, c.Existed && !c.Replayed && !s.server.Store.Hidden(c.Key) && !s.server.Background.IsReplica()
+	return kind, c.Existed && !c.Replayed && !s.isCopy(c.Key) && !s.server.Background.IsReplica()
+}
+
+// isCopy reports whether another shard reports the removal of a key. A replica that is promoted after a migration has
+// such keys before it hides them.
+func (s *state) isCopy(k core.Key) bool {
+	return s.server.Store.Hidden(k) || s.server.Shards != nil && s.server.Shards.Foreign(k.Slot())
 }
 
 // BeforeChange keeps the value of a key that may be removed as a whole.
