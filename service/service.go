@@ -107,6 +107,7 @@ func Open(o Options) (*Service, error) {
 	}
 	s.regions = regions
 	regions.Start(s.state.Mesh.Serve)
+	s.state.Start("upstream addresses", func() { regions.Follow(s.state.Ctx, s.state.View) })
 	if s.lock, s.zone = lock, names; names != nil {
 		self := map[string]*records.Host{"": {Advertise: o.Advertise}}
 		s.state.Start("DNS zone", func() { s.state.Follow(func() { names.Update("", self, s.state.Caches()) }) })

@@ -336,7 +336,7 @@ func (h *Hosts) updateZone() {
 	}
 }
 
-// followLog keeps the shared files, the DNS zone and the proxy's listeners in line with the replicated records.
+// followLog keeps the shared files, the DNS zone and all listeners in line with the replicated records.
 func (h *Hosts) followLog() {
 	retry := time.After(0)
 	for {
@@ -350,6 +350,9 @@ func (h *Hosts) followLog() {
 		case <-retry:
 		}
 		if retry = nil; !h.proxy.Update(h.member.ID(), h.state()) {
+			retry = time.After(time.Second / 4)
+		}
+		if !h.regions.Update(h.proxy.Caches(h.state())) {
 			retry = time.After(time.Second / 4)
 		}
 		h.updateZone()

@@ -12,6 +12,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -29,6 +30,8 @@ type Options struct {
 	Address string       // at which peers reach a single-host service; "" if it does not listen
 	Records records.View // live
 	Log     hclog.Logger
+	// DialNode connects to the Unix socket of a node on any host.
+	DialNode func(host, node string) (net.Conn, error)
 }
 
 // Mesh implements Link. It lives until its context is canceled, and serves connections while Run runs.
@@ -42,7 +45,8 @@ type Mesh struct {
 
 	mu        sync.Mutex // guards the fields below; no other lock is taken while it is held
 	handlers  map[string]Handler
-	preferred map[string]string // by region: the address that last answered first
+	preferred map[string]string    // by region: the address that last answered first
+	warned    map[string]time.Time // by group: when the failure of a tunnel was last logged
 	stopped   bool
 }
 
@@ -55,9 +59,12 @@ const (
 
 // New returns a Mesh that has no goroutines yet.
 func New(ctx context.Context, o Options) *Mesh {
-	m := &Mesh{Options: o, ctx: ctx, incoming: proxy.NewQueue(o.Address), handlers: map[string]Handler{}, preferred: map[string]string{}}
+	m := &Mesh{Options: o, ctx: ctx, incoming: proxy.NewQueue(o.Address), handlers: map[string]Handler{},
+		preferred: map[string]string{}, warned: map[string]time.Time{}}
+	client := http2Config()
+	client.MaxReceiveBufferPerStream = tunnelWindow
 	m.transport = &http.Transport{
-		DialTLSContext: m.dial, Protocols: onlyHTTP2(), HTTP2: http2Config(), DisableCompression: true, IdleConnTimeout: time.Minute,
+		DialTLSContext: m.dial, Protocols: onlyHTTP2(), HTTP2: client, DisableCompression: true, IdleConnTimeout: time.Minute,
 	}
 	pingMethod.Handle(m, func(context.Context, string, *struct{}) (*struct{}, error) { return &struct{}{}, nil })
 	announceMethod.Handle(m, m.storeAddresses)
@@ -95,10 +102,14 @@ func (m *Mesh) Prepare() {
 func (m *Mesh) Run() {
 	routes := http.NewServeMux()
 	routes.HandleFunc("POST /call/{method}", m.authenticated(m.serveCall))
+	routes.HandleFunc("POST /tunnel/{datastore}/{shard}", m.authenticated(m.serveTunnel))
 	server := &http.Server{
 		Handler: routes, Protocols: onlyHTTP2(), HTTP2: http2Config(), ReadHeaderTimeout: dialTimeout,
 		BaseContext: func(net.Listener) context.Context { return m.ctx },
-		ErrorLog:    log.New(io.Discard, "", 0), // anyone can fail a handshake, and a peer reports its own failures
+		ConnContext: func(ctx context.Context, conn net.Conn) context.Context {
+			return context.WithValue(ctx, connKey{}, conn)
+		},
+		ErrorLog: log.New(io.Discard, "", 0), // anyone can fail a handshake, and a peer reports its own failures
 	}
 	m.start("connections of paired regions", func() { _ = server.Serve(tls.NewListener(m.incoming, m.serverTLS())) })
 	m.announce()
@@ -150,13 +161,15 @@ func (m *Mesh) authenticated(f func(w http.ResponseWriter, r *http.Request, from
 // Serve handles a connection that Listeners have accepted, on any host. It returns when it has closed the connection.
 func (m *Mesh) Serve(stream string, conn net.Conn) {
 	defer conn.Close()
-	if stream != streamPeer {
-		return
+	switch words := strings.Fields(stream); {
+	case stream == streamPeer:
+		ctx, closed := context.WithCancel(m.ctx)
+		defer closed()
+		m.incoming.Put(notifyingConn{conn, closed})
+		<-ctx.Done()
+	case len(words) == 3 && words[0] == streamUpstream:
+		m.serveUpstream(words[1], words[2], conn)
 	}
-	ctx, closed := context.WithCancel(m.ctx)
-	defer closed()
-	m.incoming.Put(notifyingConn{conn, closed})
-	<-ctx.Done()
 }
 
 // notifyingConn reports that the HTTP server is done with a connection.

@@ -43,7 +43,7 @@ func newRegion(t testing.TB, name string) *testRegion {
 	check(t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	r := &testRegion{listeners: l}
-	r.Mesh = New(ctx, Options{Region: name, Address: l.peer.Addr().String(), Records: view, Log: l.log})
+	r.Mesh = New(ctx, Options{Region: name, Address: l.peer.Addr().String(), Records: view, Log: l.log, DialNode: echoNode})
 	r.Prepare()
 	var running sync.WaitGroup
 	running.Go(r.Run)

@@ -5,6 +5,8 @@
 package state
 
 import (
+	"net"
+
 	"github.com/cachesrv/cachesrv/service/internal/peers"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
@@ -18,6 +20,7 @@ func (s *State) openMesh() {
 		s.Options.Region = id.Region
 	}
 	o := peers.Options{Region: s.Options.Region, Records: s.View, Log: s.Log}
+	o.DialNode = func(host, node string) (net.Conn, error) { return s.MachineOf(host).Dial(node) }
 	if s.Fleet == nil {
 		o.Address = peers.AdvertisedAddress(s.Options.PeerListen, s.Options.Advertise)
 	}
