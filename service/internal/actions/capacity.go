@@ -47,7 +47,7 @@ func checkSmallerNodes(s *state.State, c *records.Cache, measured map[string]mac
 
 // measureUsers measures the caches that use a parameter group.
 func measureUsers(s *state.State, names string) map[records.Key]map[string]machine.Usage {
-	caches := s.Caches()
+	caches := s.NodeBasedCaches()
 	all := map[records.Key]map[string]machine.Usage{}
 	for _, c := range caches {
 		if c.Parameters == strings.ToLower(names) {
@@ -60,7 +60,7 @@ func measureUsers(s *state.State, names string) map[records.Key]map[string]machi
 // checkReserved refuses new values of a parameter group that lower maxmemory below what one of its caches holds. A
 // cache that has never been available is left to restoreFits.
 func checkReserved(s *state.State, g *records.ParameterGroup, measured map[records.Key]map[string]machine.Usage) error {
-	for _, c := range s.Caches() {
+	for _, c := range s.NodeBasedCaches() {
 		if c.Parameters != g.Name || c.Fresh || c.Status == records.StatusCreating || c.Status == records.StatusFailed || c.Status == records.StatusDeleting {
 			continue
 		}

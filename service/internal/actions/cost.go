@@ -78,14 +78,14 @@ func describeCosts(_ context.Context, s *state.State, in *api.DescribeCostsInput
 		for _, size := range r.Sizes {
 			gb += float64(size) / (1 << 30)
 		}
-		if c := s.TableOf(r.Of.Group).Rows[r.Of.ID]; c != nil && c.Created.Equal(r.Of.Created) {
+		if c := s.CacheAt(records.KeyOf(r.Of)); c != nil && c.Created.Equal(r.Of.Created) {
 			backupGB[records.KeyOf(c)] += gb
 		} else {
 			cost, _ := b.charge(nodetype.BackupItem, r.Of.Engine, gb)
 			out.OtherBackupCost += cost
 		}
 	}
-	caches := s.Caches()
+	caches := s.NodeBasedCaches()
 	slices.SortStableFunc(caches, func(a, b *records.Cache) int { return a.Created.Compare(b.Created) }) // older caches keep their reserved nodes
 	for _, c := range caches {
 		cost := b.price(c, backupGB[records.KeyOf(c)])

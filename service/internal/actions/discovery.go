@@ -76,6 +76,9 @@ func tagsByARN(s *state.State) map[string]map[string]string {
 			all[s.ARN("cluster", node)] = c.Tags
 		}
 	}
+	for id, c := range s.ServerlessCaches().Rows {
+		all[s.ARN(serverlessKind, id)] = c.Tags
+	}
 	for id, r := range s.ParameterGroups().Rows {
 		all[s.ARN("parametergroup", id)] = r.Tags
 	}

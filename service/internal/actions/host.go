@@ -65,6 +65,9 @@ func nodesByHost(s *state.State) map[string][]api.HostCacheNode {
 				on[n.Host] = append(on[n.Host], api.HostCacheNode{CacheClusterId: n.ID, CurrentRole: role})
 			}
 		}
+		for _, gateway := range c.Gateways() {
+			on[gateway.Host] = append(on[gateway.Host], api.HostCacheNode{CacheClusterId: gateway.ID, CurrentRole: "gateway"})
+		}
 	}
 	return on
 }

@@ -99,9 +99,15 @@ func checkMemoryInPlaceOf(s *state.State, c *records.Cache, count int, was *reco
 // allocated returns the memory and the number of all nodes.
 func allocated(s *state.State) (memory int64, nodes map[rate]int) {
 	nodes = map[rate]int{}
+	byHost := map[string]int64{}
 	for _, c := range s.Caches() {
-		memory += c.Memory * int64(c.NodeCount())
-		nodes[rateOf(c.NodeType, c.Engine)] += c.NodeCount()
+		c.AddTo(byHost)
+		if c.Serverless == nil {
+			nodes[rateOf(c.NodeType, c.Engine)] += c.NodeCount()
+		}
+	}
+	for _, used := range byHost {
+		memory += used
 	}
 	return memory, nodes
 }

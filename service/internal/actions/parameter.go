@@ -93,7 +93,7 @@ func changeParameters(s *state.State, name string, reserves bool, f func(g *reco
 
 // withParameters returns the IDs of the caches that use a parameter group.
 func withParameters(s *state.State, name string) (ids []string) {
-	for _, c := range s.Caches() {
+	for _, c := range s.NodeBasedCaches() {
 		if c.Parameters == name {
 			ids = append(ids, c.ID)
 		}

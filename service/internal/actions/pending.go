@@ -205,7 +205,7 @@ func RunMaintenance(s *state.State) {
 			return
 		}
 		failing := map[records.Key]bool{}
-		for _, c := range s.Caches() {
+		for _, c := range s.NodeBasedCaches() {
 			key := records.KeyOf(c)
 			if c.Pending == nil || !records.DuringWeekly(c.MaintenanceWindow, time.Now().UTC()) {
 				continue

@@ -98,7 +98,7 @@ func dryRunSwitch(ctx context.Context, s *state.State, from, to *records.Cache) 
 
 // copyTarget returns the cache into which c is being copied, or nil.
 func copyTarget(s *state.State, c *records.Cache) *records.Cache {
-	for _, to := range s.Caches() {
+	for _, to := range s.NodeBasedCaches() {
 		if to.FromCache != nil && to.FromCache.Group == c.Group && to.FromCache.ID == c.ID && to.Status == records.StatusCreating {
 			return to
 		}

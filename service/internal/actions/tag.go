@@ -66,7 +66,7 @@ func findTags(s *state.State, arn string) (tags map[string]string, put func(map[
 	kind, id := parts[5], strings.ToLower(parts[6])
 	cacheTags := func(c *records.Cache) (map[string]string, func(map[string]string) error, error) {
 		return c.Tags, func(tags map[string]string) error {
-			_, err := s.ChangeCache(c.Group, c.ID, func(c *records.Cache) error {
+			_, err := s.ChangeCacheAt(records.KeyOf(c), func(c *records.Cache) error {
 				c.Tags = tags
 				return nil
 			})
@@ -84,6 +84,12 @@ func findTags(s *state.State, arn string) (tags map[string]string, put func(map[
 			return cacheTags(c)
 		}
 		return nil, nil, clusterNotFound(id)
+	case serverlessKind:
+		c, err := findServerless(s, id)
+		if err != nil {
+			return nil, nil, err
+		}
+		return cacheTags(c)
 	case "parametergroup":
 		if g := s.ParameterGroups().Rows[id]; g != nil {
 			return g.Tags, func(tags map[string]string) error { return retag(s.ParameterGroups(), id, tags) }, nil

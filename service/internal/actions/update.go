@@ -69,7 +69,7 @@ func describeUpdateActions(_ context.Context, s *state.State, in *api.DescribeUp
 		if at := u.ServiceUpdateReleaseDate; at.Before(span.StartTime) || !span.EndTime.IsZero() && at.After(span.EndTime) {
 			continue
 		}
-		for _, c := range s.Caches() {
+		for _, c := range s.NodeBasedCaches() {
 			ids, others := in.CacheClusterIds, in.ReplicationGroupIds
 			if c.Group {
 				ids, others = others, ids

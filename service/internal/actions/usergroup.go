@@ -83,8 +83,8 @@ func deleteUserGroup(_ context.Context, s *state.State, in *api.DeleteUserGroupI
 		return nil, userGroupNotFound(id)
 	}
 	out := renderUserGroup(s, g)
-	if len(out.ReplicationGroups) > 0 {
-		return nil, api.InvalidUserGroupStateFault.New("User group %s is used by %s.", id, strings.Join(out.ReplicationGroups, ", "))
+	if users := slices.Concat(out.ReplicationGroups, out.ServerlessCaches); len(users) > 0 {
+		return nil, api.InvalidUserGroupStateFault.New("User group %s is used by %s.", id, strings.Join(users, ", "))
 	}
 	out.Status = records.StatusDeleting
 	return out, s.UserGroups().Remove(id)
@@ -111,6 +111,11 @@ func renderUserGroup(s *state.State, g *records.UserGroup) *api.UserGroup {
 	for _, c := range s.Groups().All() {
 		if slices.Contains(c.Users, g.ID) {
 			out.ReplicationGroups = append(out.ReplicationGroups, c.ID)
+		}
+	}
+	for _, c := range s.ServerlessCaches().All() {
+		if slices.Contains(c.Users, g.ID) {
+			out.ServerlessCaches = append(out.ServerlessCaches, c.ID)
 		}
 	}
 	return out

@@ -112,6 +112,9 @@ func describeSubnets(_ context.Context, s *state.State, in *ec2.DescribeSubnetsI
 	for _, g := range s.SubnetGroups().All() {
 		add(g.Subnets)
 	}
+	for _, c := range s.ServerlessCaches().All() {
+		add(c.Serverless.Subnets)
+	}
 	var named []string
 	for _, n := range s.Networks().All() {
 		if strings.HasPrefix(n.Name, subnetPrefix) {

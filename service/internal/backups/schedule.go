@@ -58,7 +58,7 @@ func applySchedule(s *state.State, now time.Time) {
 }
 
 func startDueSnapshots(s *state.State, now time.Time) error {
-	for _, c := range s.Caches() {
+	for _, c := range s.NodeBasedCaches() {
 		if c.SnapshotRetention == 0 || !c.Kind().Persistent || c.Status != records.StatusAvailable || !records.DuringDaily(c.SnapshotWindow, now) || savedToday(s, c, now) {
 			continue
 		}
@@ -73,14 +73,14 @@ func startDueSnapshots(s *state.State, now time.Time) error {
 
 func savedToday(s *state.State, c *records.Cache, now time.Time) bool {
 	return slices.ContainsFunc(s.Snapshots().All(), func(r *records.Snapshot) bool {
-		return r.Source == records.SourceAutomated && r.Of.Group == c.Group && r.Of.ID == c.ID && now.Sub(r.Created) < 23*time.Hour
+		return r.Source == records.SourceAutomated && records.KeyOf(r.Of) == records.KeyOf(c) && now.Sub(r.Created) < 23*time.Hour
 	})
 }
 
 // retentionDays returns the retention of a daily snapshot: the cache's current one, or the original one if the cache
 // has been deleted or has disabled snapshots.
 func retentionDays(s *state.State, r *records.Snapshot) int {
-	if c := s.TableOf(r.Of.Group).Rows[r.Of.ID]; c != nil && c.SnapshotRetention > 0 {
+	if c := s.CacheAt(records.KeyOf(r.Of)); c != nil && c.SnapshotRetention > 0 {
 		return c.SnapshotRetention
 	}
 	return r.Of.SnapshotRetention

@@ -52,7 +52,7 @@ func StartSave(s *state.State, r *records.Snapshot) {
 
 // finishSnapshotting makes a cache available again after a snapshot.
 func finishSnapshotting(s *state.State, of *records.Cache) {
-	_, err := s.ChangeCache(of.Group, of.ID, func(c *records.Cache) error {
+	_, err := s.ChangeCacheAt(records.KeyOf(of), func(c *records.Cache) error {
 		if c.Status == records.StatusSnapshotting {
 			c.Status = records.StatusAvailable
 		}
@@ -100,7 +100,7 @@ var errNotSaved = errors.New("the save failed: see the node's log")
 func saveShard(s *state.State, r *records.Snapshot, id string) (size int64, err error) {
 	failed, begun := 0, time.Now()
 	for attempt := 0; attempt < failoverAttempts; attempt++ {
-		c := s.TableOf(r.Of.Group).Rows[r.Of.ID]
+		c := s.CacheAt(records.KeyOf(r.Of))
 		if c == nil || c.Shard(id) == nil {
 			return 0, fmt.Errorf("%s no longer has a shard %s", r.Of.ID, id)
 		}

@@ -25,8 +25,7 @@ import (
 // uses the fields.
 type controller struct {
 	s                    *state.State
-	id                   string
-	group                bool
+	key                  records.Key
 	log                  hclog.Logger
 	wake                 chan struct{}
 	runCLI               cliRunner
@@ -54,7 +53,7 @@ type controller struct {
 }
 
 func newController(s *state.State, c *records.Cache) *controller {
-	return &controller{s: s, id: c.ID, group: c.Group, created: c.Created, runCLI: execCLI(s),
+	return &controller{s: s, key: records.KeyOf(c), created: c.Created, runCLI: execCLI(s),
 		log: s.Log.Named(c.ID), wake: make(chan struct{}, 1), members: map[string]*member{}, portHolders: map[string]*member{}, done: make(chan struct{})}
 }
 
@@ -140,7 +139,7 @@ func (ctl *controller) failed(what, node string, err error) {
 
 // record returns the committed record of the cache, or nil if it has been removed.
 func (ctl *controller) record() *records.Cache {
-	c := ctl.s.TableOf(ctl.group).Rows[ctl.id]
+	c := ctl.s.CacheAt(ctl.key)
 	if ctl.retired.Load() { // checked second: the manager sets it before the name can be used again
 		return nil
 	}
@@ -156,7 +155,7 @@ func (ctl *controller) change(f func(c *records.Cache)) *records.Cache {
 func (ctl *controller) changeIf(holds func(s *state.State, now *records.Cache) bool, f func(c *records.Cache)) (c *records.Cache) {
 	if !ctl.update(func(s *state.State, now *records.Cache) (err error) {
 		if holds(s, now) {
-			c, err = s.ChangeCache(ctl.group, ctl.id, func(c *records.Cache) error {
+			c, err = s.ChangeCacheAt(ctl.key, func(c *records.Cache) error {
 				f(c)
 				return nil
 			})
@@ -171,7 +170,7 @@ func (ctl *controller) changeIf(holds func(s *state.State, now *records.Cache) b
 // update calls f in a transaction with the pending record, and reports whether it was called and committed.
 func (ctl *controller) update(f func(s *state.State, now *records.Cache) error) (committed bool) {
 	err := ctl.s.Update(func(s *state.State) error {
-		now := s.TableOf(ctl.group).Rows[ctl.id]
+		now := s.CacheAt(ctl.key)
 		if now == nil || !now.Created.Equal(ctl.created) {
 			return nil
 		}
@@ -252,7 +251,7 @@ func (ctl *controller) finish(c *records.Cache) {
 			s.Event(c, "%s created", c.Title())
 			s.FailoverEvent(c, false)
 		}
-		_, err := s.ChangeCache(ctl.group, ctl.id, func(c *records.Cache) error {
+		_, err := s.ChangeCacheAt(ctl.key, func(c *records.Cache) error {
 			// The primary under test may have exited before it was killed.
 			c.Status, c.Changes, c.FailoverTest = records.StatusAvailable, nil, ""
 			c.Added, c.RollingBack = nil, false
@@ -327,7 +326,7 @@ func (ctl *controller) release() {
 		ctl.s.Observed.SetDown(id, false)
 	}
 	if ctl.impaired {
-		ctl.s.Observed.SetImpaired(records.Key{Group: ctl.group, Id: ctl.id}, false)
+		ctl.s.Observed.SetImpaired(ctl.key, false)
 	}
 	for _, m := range ctl.members {
 		if m.control != nil {

@@ -46,8 +46,8 @@ func startManager(s *state.State, runCLI cliRunner) *Manager {
 // add starts a controller. m.mu is held.
 func (m *Manager) add(ctl *controller) {
 	ctl.runCLI = m.runCLI
-	m.controllers[records.Key{Group: ctl.group, Id: ctl.id}] = ctl
-	m.s.Start("controller of "+ctl.id, func() { ctl.run(m.s.Ctx) })
+	m.controllers[ctl.key] = ctl
+	m.s.Start("controller of "+ctl.key.Id, func() { ctl.run(m.s.Ctx) })
 }
 
 // predecessor returns the channel that is closed when the previous controller of one of c's nodes has stopped, or
@@ -66,20 +66,20 @@ func (m *Manager) predecessor(c *records.Cache, others []*records.Cache) <-chan 
 func (m *Manager) committed(before, after records.View) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, group := range []bool{true, false} {
-		for id, c := range after.TableOf(group).Rows {
-			switch ctl := m.controllers[records.Key{Group: group, Id: id}]; {
+	for _, table := range []records.Table[records.Cache]{after.Groups(), after.Clusters(), after.ServerlessCaches()} {
+		for _, c := range table.Rows {
+			switch ctl := m.controllers[records.KeyOf(c)]; {
 			case ctl == nil:
 				ctl = newController(m.s, c)
 				ctl.predecessorDone, ctl.newCache = m.predecessor(c, append(after.Groups().All(), before.Clusters().All()...)), c.Fresh
 				m.add(ctl)
-			case c != before.TableOf(group).Rows[id] || before.ConfigVersion() != after.ConfigVersion():
+			case c != before.CacheAt(ctl.key) || before.ConfigVersion() != after.ConfigVersion():
 				ctl.trigger()
 			}
 		}
 	}
 	for key, ctl := range m.controllers {
-		if after.TableOf(key.Group).Rows[key.Id] == nil {
+		if after.CacheAt(key) == nil {
 			delete(m.controllers, key)
 			ctl.retired.Store(true)
 			ctl.trigger()

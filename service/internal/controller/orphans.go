@@ -57,7 +57,7 @@ func collectOrphans(s *state.State) {
 // hasNode reports whether a node is assigned to a host.
 func hasNode(s *state.State, host, node string) bool {
 	for _, c := range s.Caches() {
-		if _, n := c.Find(node); n != nil {
+		if n := c.Process(node); n != nil {
 			return n.Host == host
 		}
 	}
@@ -91,7 +91,7 @@ func forgetHosts(s *state.State) {
 // It reports whether the host keeps the node.
 func adoptNode(s *state.State, host, id string) bool {
 	for _, c := range s.Caches() {
-		_, n := c.Find(id)
+		n := c.Process(id)
 		if n == nil {
 			continue
 		}
@@ -102,8 +102,8 @@ func adoptNode(s *state.State, host, id string) bool {
 		if !s.HostLost(n.Host) { // the former ID's lease is about to expire
 			return true
 		}
-		_, err := s.ChangeCache(c.Group, c.ID, func(c *records.Cache) error {
-			if _, now := c.Find(id); now != nil && now.Host == n.Host {
+		_, err := s.ChangeCacheAt(records.KeyOf(c), func(c *records.Cache) error {
+			if now := c.Process(id); now != nil && now.Host == n.Host {
 				now.Host, now.Zone = host, is.Zone
 			}
 			return nil

@@ -31,7 +31,7 @@ func nodeSettings(s *state.State, c *records.Cache, n *records.Node) map[string]
 		"bind": n.Address, "port": records.PortOf(c), "unixsocket": datadir.ServerSocket, "unixsocketperm": "700", "sockets-from": datadir.ControlSocket, "logfile": "log", "dir": s.NodeDir(n.ID),
 		"protected-mode": "no", "maxclients": "65000",
 	}
-	if networks := s.NetworkRules().AllowFrom(c); networks != "" {
+	if networks := s.NetworkRules().NodesAllowFrom(c); networks != "" {
 		all["allow-from"] = networks
 	}
 	reserved := s.ApplyParameters(c, all)

@@ -312,7 +312,7 @@ func (h *Hosts) endTerm() {
 
 func (h *Hosts) describe() records.Host {
 	return records.Host{Address: h.at.Address, Zone: h.at.Zone, Memory: h.o.Memory, Dir: h.o.Dir,
-		Advertise: h.o.Advertise, Domain: h.o.Domain, IssueCertificate: h.o.IssueCertificate, PeerAddress: h.peerAddress()}
+		Advertise: h.o.Advertise, Domain: h.o.Domain, IssueCertificate: h.o.IssueCertificate, PeerAddress: h.peerAddress(), Serverless: true}
 }
 
 // upToDate reports whether this host is in contact with the Raft leader.

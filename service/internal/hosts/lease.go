@@ -96,7 +96,7 @@ func (h *Hosts) fenceDeposed(primaries []string) error {
 // fence makes a primary a replica of its own address. Unlike killing it, that keeps its unsaved writes, which it can
 // save before its next full sync.
 func (h *Hosts) fence(node string) error {
-	for _, table := range []string{records.TableGroups, records.TableClusters} {
+	for _, table := range []string{records.TableGroups, records.TableClusters, records.TableServerless} {
 		for _, text := range h.state().Rows[table] {
 			c := &records.Cache{}
 			if json.Unmarshal(text, c) != nil {

@@ -60,7 +60,7 @@ type sample struct {
 
 // readings polls all servers concurrently, and omits those that do not respond in time.
 func (o *collector) readings() (list []metrics.Reading) {
-	caches := o.s.Caches()
+	caches := o.s.NodeBasedCaches()
 	var nodes []*sample
 	for _, c := range caches {
 		for _, sh := range c.Shards {

@@ -24,10 +24,11 @@ type plan struct {
 	of    map[string]*records.Cache // the cache of each address, for access control
 	own   map[string]bool
 	known map[string]bool // all addresses
+	front map[string]bool // the listeners of gateways, which admit other peers than the nodes behind them
 }
 
 func planFor(host string, caches []*records.Cache) *plan {
-	p := &plan{map[string][]target{}, map[string]*records.Cache{}, map[string]bool{}, map[string]bool{}}
+	p := &plan{map[string][]target{}, map[string]*records.Cache{}, map[string]bool{}, map[string]bool{}, map[string]bool{}}
 	for _, c := range caches {
 		for _, address := range c.Addresses() {
 			for _, at := range c.Listeners(address) {
@@ -75,11 +76,29 @@ func planFor(host string, caches []*records.Cache) *plan {
 			all = append(all, sh.Nodes...)
 		}
 		point(c.Configuration, all)
+		if c.Serverless != nil {
+			p.addGateway(host, c)
+		}
 		for _, f := range c.RetiredAddresses {
 			point(f.Address, []*records.Node{c.FallbackNode()})
 		}
 	}
 	return p
+}
+
+// addGateway adds the endpoints of a serverless cache.
+func (p *plan) addGateway(host string, c *records.Cache) {
+	on := c.Serverless.Gateway.Host
+	for _, e := range c.ClientEndpoints() {
+		own := c.HostPort(e.Address)
+		if on == host {
+			p.own[own] = true
+			continue
+		}
+		for _, at := range c.Listeners(e.Address) {
+			p.of[at], p.front[at], p.to[at] = c, true, []target{{on, own}}
+		}
+	}
 }
 
 // decoded is a record and its JSON.
@@ -97,7 +116,7 @@ func (f *Proxy) Hosts(a *records.Replicated) map[string]*records.Host {
 // each other or with Update.
 func (f *Proxy) Caches(a *records.Replicated) (list []*records.Cache) {
 	now := map[string]decoded{}
-	for _, table := range []string{records.TableGroups, records.TableClusters} {
+	for _, table := range []string{records.TableGroups, records.TableClusters, records.TableServerless} {
 		for id, text := range a.Rows[table] {
 			name := table + "/" + id
 			d := f.read[name]

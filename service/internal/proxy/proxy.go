@@ -108,8 +108,10 @@ func (f *Proxy) arrange(p *plan, may records.NetworkRules) (done bool) {
 	done = true
 	for address, to := range p.to {
 		admits := func(netip.Addr) bool { return true }
-		if of := p.of[address]; of != nil {
+		if of := p.of[address]; p.front[address] {
 			admits = may.Admitter(of)
+		} else if of != nil {
+			admits = may.NodesAdmitter(of)
 		}
 		if one := f.at[address]; one != nil {
 			one.retarget(to, admits)

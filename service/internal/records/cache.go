@@ -38,17 +38,18 @@ const (
 	NodeRebooting   = "rebooting"
 )
 
-// Cache is the record of a replication group or a standalone cache cluster. It is immutable once it is stored. The
-// embedded parts are flattened in its JSON.
+// Cache is the record of a replication group, a standalone cache cluster or a serverless cache. It is immutable once
+// it is stored. The embedded parts are flattened in its JSON.
 type Cache struct {
 	ID            string
-	Group         bool // a replication group
+	Group         bool // a replication group, or run like one
 	Created       time.Time
 	Shards        []*Shard
 	LastNode      int    // the highest node number so far; for Memcached, the auto discovery version
 	Configuration string `json:",omitempty"` // the configuration endpoint of Memcached and of cluster mode
 
-	Public Publication `json:",omitzero"`
+	Public     Publication `json:",omitzero"`
+	Serverless *Serverless `json:",omitempty"` // nil for a node-based cache
 
 	Membership *Membership `json:",omitempty"` // nil unless it is a member of a global datastore
 
@@ -158,6 +159,8 @@ type Shard struct {
 	Reader   string `json:",omitempty"`
 
 	Upstream UpstreamLink `json:",omitzero"` // in a secondary member of a global datastore
+
+	Capacity // of a serverless cache
 }
 
 // Node is one server.
@@ -170,6 +173,7 @@ type Node struct {
 	Leaving     bool `json:",omitempty"`      // cluster mode: it is to be removed
 	ClusterMode bool `json:"Over,omitempty"`  // it has switched, while cluster mode is being enabled
 	Temporary   bool `json:"Extra,omitempty"` // it exists only while cluster mode is being enabled
+	Replaced    bool `json:",omitempty"`      // serverless: it is to be removed once its successor is in sync
 
 	NodeStatus
 }
@@ -193,6 +197,9 @@ func (c *Cache) CopyAs(id string) *Cache {
 }
 
 func (c *Cache) SourceType() string {
+	if c.Serverless != nil {
+		return "serverless-cache"
+	}
 	if c.Group {
 		return "replication-group"
 	}
@@ -262,22 +269,30 @@ func (c *Cache) Addresses() (list []string) {
 	for _, f := range c.RetiredAddresses {
 		list = append(list, f.Address)
 	}
+	if c.Serverless != nil {
+		list = append(list, c.Serverless.Gateway.Address, c.ReaderAddress())
+	}
 	return append(list, c.Configuration)
 }
 
 func (c *Cache) HostPort(address string) string {
-	return net.JoinHostPort(address, strconv.Itoa(c.Port))
+	ip, port := c.splitAddress(address)
+	return net.JoinHostPort(ip, strconv.Itoa(port))
 }
 
 // NodeName returns the ID of the n-th node.
 func (c *Cache) NodeName(sh *Shard, n int) string {
+	id := c.ID
+	if c.Serverless != nil {
+		id += serverlessInfix
+	}
 	switch {
 	case c.Kind().Partitioned:
 		return c.ID + "." + sh.ID // names that callers choose cannot contain a dot
 	case c.Cluster:
-		return fmt.Sprintf("%s-%s-%03d", c.ID, sh.ID, n)
+		return fmt.Sprintf("%s-%s-%03d", id, sh.ID, n)
 	}
-	return fmt.Sprintf("%s-%03d", c.ID, n)
+	return fmt.Sprintf("%s-%03d", id, n)
 }
 
 // upgradeRecord fills in what records of earlier releases lack.
@@ -287,6 +302,9 @@ func (c *Cache) upgradeRecord() {
 }
 
 func (c *Cache) Title() string {
+	if c.Serverless != nil {
+		return "Serverless cache " + c.ID
+	}
 	if c.Group {
 		return fmt.Sprintf("Replication group %s", c.ID)
 	}
@@ -296,17 +314,21 @@ func (c *Cache) Title() string {
 func (c *Cache) AddTo(used map[string]int64) {
 	for _, sh := range c.Shards {
 		for _, n := range sh.Nodes {
-			used[n.Host] += c.Memory
+			used[n.Host] += c.MemoryOf(sh)
 		}
+	}
+	if c.Serverless != nil {
+		used[c.Serverless.Gateway.Host] += GatewayMemory
 	}
 }
 
-// Key identifies a cache. Replication groups and cache clusters have separate namespaces.
+// Key identifies a cache. Replication groups, cache clusters and serverless caches have separate namespaces.
 type Key struct {
-	Group bool
-	Id    string
+	Group      bool
+	Id         string
+	Serverless bool `json:",omitempty"`
 }
 
-func KeyOf(c *Cache) Key { return Key{c.Group, c.ID} }
+func KeyOf(c *Cache) Key { return Key{c.Group, c.ID, c.Serverless != nil} }
 
 func PortOf(c *Cache) string { return strconv.Itoa(c.Port) }

@@ -22,7 +22,7 @@ type Publication struct {
 // ClientEndpoint is an address of a cache that the API reports.
 type ClientEndpoint struct {
 	Address string
-	Name    string  // the DNS name that it gets unless another endpoint has it
+	Name    string  // the DNS name that it gets unless another endpoint has it; "" if it shares the name of the main one
 	Nodes   []*Node // the nodes behind it; none if any node may be
 }
 
@@ -32,6 +32,11 @@ func (c *Cache) ClientEndpoints() (list []ClientEndpoint) {
 		if address != "" {
 			list = append(list, ClientEndpoint{address, name, nodes})
 		}
+	}
+	if c.Serverless != nil {
+		add(c.Serverless.Gateway.Address, c.ID+serverlessInfix, c.Serverless.Gateway)
+		add(c.ReaderAddress(), "", c.Serverless.Gateway)
+		return list
 	}
 	if c.Kind().Partitioned {
 		add(c.Configuration, c.ID+".cfg") // ElastiCache's clients enable auto discovery for names that contain ".cfg."
@@ -72,12 +77,13 @@ func (c *Cache) Published() bool { return c.Public.Advertise != "" || c.Public.D
 
 // EndpointOf returns the host and port that clients get for an address of the cache.
 func (c *Cache) EndpointOf(address string) (host string, port int) {
-	host, port = address, c.Port
+	ip, port := c.splitAddress(address)
+	host = ip
 	if p := c.Public; p.Advertise != "" && p.Ports[address] != 0 {
 		host, port = p.Advertise, p.Ports[address]
 	}
-	if p := c.Public; p.Domain != "" && p.Names[address] != "" {
-		host = p.Names[address] + "." + p.Domain
+	if p := c.Public; p.Domain != "" && p.Names[ip] != "" {
+		host = p.Names[ip] + "." + p.Domain
 	}
 	return host, port
 }
@@ -99,13 +105,16 @@ func (c *Cache) Listeners(address string) []string {
 	return []string{c.HostPort(address)}
 }
 
-// PublishedHosts returns the hosts, other than addresses of the cache, under which clients may reach a node.
+// PublishedHosts returns the hosts, other than addresses of the cache, under which clients may reach a node or
+// the gateway.
 func (c *Cache) PublishedHosts(node string) (list []string) {
 	if !c.Published() {
 		return nil
 	}
-	sh, n := c.Find(node)
-	addresses := []string{n.Address, sh.Endpoint, sh.Reader, c.Configuration}
+	addresses := []string{c.Process(node).Address}
+	if sh, _ := c.Find(node); sh != nil {
+		addresses = append(addresses, sh.Endpoint, sh.Reader, c.Configuration)
+	}
 	for _, f := range c.RetiredAddresses {
 		addresses = append(addresses, f.Address)
 	}

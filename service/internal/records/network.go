@@ -61,6 +61,8 @@ func (a NetworkRules) LimitsOf(c *Cache) (list []*Network) {
 	names := c.SecurityGroups
 	if g := a.Subnets[c.SubnetGroup]; len(names) == 0 && g != nil {
 		names = g.Subnets
+	} else if len(names) == 0 && c.Serverless != nil {
+		names = c.Serverless.Subnets
 	}
 	for _, name := range names {
 		if n := a.Networks[strings.ToLower(name)]; n != nil {
@@ -70,7 +72,8 @@ func (a NetworkRules) LimitsOf(c *Cache) (list []*Network) {
 	return list
 }
 
-// AllowFrom returns the setting allow-from for a cache, including its own nodes. "" allows all clients.
+// AllowFrom returns the setting allow-from for the servers that a cache's clients connect to, including its own
+// addresses. "" allows all clients.
 func (a NetworkRules) AllowFrom(c *Cache) string {
 	limits := a.LimitsOf(c)
 	if len(limits) == 0 {
@@ -81,7 +84,7 @@ func (a NetworkRules) AllowFrom(c *Cache) string {
 		list = append(list, n.Networks...)
 		for _, r := range n.Rules {
 			switch peer := a.Networks[r.Group]; {
-			case !r.opens(c.Port):
+			case !r.opens(c.ClientPort()):
 			case r.CIDR != "":
 				list = append(list, r.CIDR)
 			case peer != nil:
@@ -89,10 +92,20 @@ func (a NetworkRules) AllowFrom(c *Cache) string {
 			}
 		}
 	}
-	for _, sh := range c.Shards {
-		for _, n := range sh.Nodes {
-			list = append(list, n.Address)
-		}
+	return withOwnAddresses(c, list)
+}
+
+// NodesAllowFrom is AllowFrom for a cache's nodes. Those of a serverless cache admit no clients.
+func (a NetworkRules) NodesAllowFrom(c *Cache) string {
+	if c.Serverless != nil {
+		return withOwnAddresses(c, nil)
+	}
+	return a.AllowFrom(c)
+}
+
+func withOwnAddresses(c *Cache, list []string) string {
+	for _, n := range c.Processes() {
+		list = append(list, n.Address)
 	}
 	slices.Sort(list)
 	return strings.Join(slices.Compact(list), " ")
@@ -101,7 +114,16 @@ func (a NetworkRules) AllowFrom(c *Cache) string {
 // Admitter returns a function that reports whether a peer may connect to a cache. The proxy uses it on behalf of the
 // nodes.
 func (a NetworkRules) Admitter(c *Cache) func(peer netip.Addr) bool {
-	networks := sync.OnceValue(func() []netip.Prefix { return config.Networks(a.AllowFrom(c)) })
+	return admitter(func() string { return a.AllowFrom(c) })
+}
+
+// NodesAdmitter is Admitter for the addresses of a cache's nodes.
+func (a NetworkRules) NodesAdmitter(c *Cache) func(peer netip.Addr) bool {
+	return admitter(func() string { return a.NodesAllowFrom(c) })
+}
+
+func admitter(allowFrom func() string) func(peer netip.Addr) bool {
+	networks := sync.OnceValue(func() []netip.Prefix { return config.Networks(allowFrom()) })
 	return func(peer netip.Addr) bool {
 		list := networks()
 		return len(list) == 0 || slices.ContainsFunc(list, func(p netip.Prefix) bool { return p.Contains(peer.Unmap().WithZone("")) })

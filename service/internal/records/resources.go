@@ -59,6 +59,8 @@ type Host struct {
 	IssueCertificate bool   `json:",omitempty"`
 
 	PeerAddress string `json:",omitempty"` // where paired regions reach it
+
+	Serverless bool `json:",omitempty"` // its release knows serverless caches
 }
 
 var zoneName = regexp.MustCompile(`^[a-z]{2,4}(-[a-z]+){1,3}-[0-9]{1,2}(-[a-z0-9]+){0,4}[a-z]$`)

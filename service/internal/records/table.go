@@ -15,6 +15,7 @@ import (
 const (
 	TableGroups       = "groups"
 	TableClusters     = "clusters"
+	TableServerless   = "serverless"
 	tableParameters   = "parameters"
 	TableSubnetGroups = "subnets"
 	TableNetworks     = "networks"
@@ -38,6 +39,7 @@ var configTables = []string{tableParameters, TableSubnetGroups, TableNetworks, t
 type tables struct {
 	groups          map[string]*Cache
 	clusters        map[string]*Cache
+	serverless      map[string]*Cache
 	parameterGroups map[string]*ParameterGroup
 	subnetGroups    map[string]*SubnetGroup
 	networks        map[string]*Network
@@ -63,6 +65,7 @@ func loadTables(from Backend, multiHost bool) (*tables, error) {
 	t := &tables{}
 	err := loadTable(from, TableGroups, &t.groups, nil)
 	err = loadTable(from, TableClusters, &t.clusters, err)
+	err = loadTable(from, TableServerless, &t.serverless, err)
 	err = loadTable(from, tableParameters, &t.parameterGroups, err)
 	err = loadTable(from, TableSubnetGroups, &t.subnetGroups, err)
 	err = loadTable(from, TableNetworks, &t.networks, err)
@@ -118,6 +121,11 @@ func (v View) Groups() Table[Cache] {
 // Clusters are the cache clusters that are not nodes of a replication group.
 func (v View) Clusters() Table[Cache] {
 	return newTable(v, TableClusters, func(t *tables) *map[string]*Cache { return &t.clusters })
+}
+
+// ServerlessCaches are the serverless caches.
+func (v View) ServerlessCaches() Table[Cache] {
+	return newTable(v, TableServerless, func(t *tables) *map[string]*Cache { return &t.serverless })
 }
 
 // ParameterGroups does not include the default groups.
@@ -198,8 +206,25 @@ func (v View) TableOf(group bool) Table[Cache] {
 	return v.Clusters()
 }
 
-// Caches returns all replication groups, followed by all cache clusters.
+// TableAt returns the table of the cache with a key.
+func (v View) TableAt(key Key) Table[Cache] {
+	if key.Serverless {
+		return v.ServerlessCaches()
+	}
+	return v.TableOf(key.Group)
+}
+
+// CacheAt returns the cache with a key, or nil.
+func (v View) CacheAt(key Key) *Cache { return v.TableAt(key).Rows[key.Id] }
+
+// Caches returns the node-based caches, followed by the serverless ones.
 func (v View) Caches() []*Cache {
+	v = v.Pin()
+	return append(v.NodeBasedCaches(), v.ServerlessCaches().All()...)
+}
+
+// NodeBasedCaches returns all replication groups, followed by all cache clusters.
+func (v View) NodeBasedCaches() []*Cache {
 	v = v.Pin()
 	return append(v.Groups().All(), v.Clusters().All()...)
 }

@@ -25,6 +25,9 @@ func endpointsOf(c *records.Cache) map[string]*string {
 			all["node "+n.ID] = &n.Address
 		}
 	}
+	if c.Serverless != nil {
+		all["gateway"] = &c.Serverless.Gateway.Address
+	}
 	maps.DeleteFunc(all, func(_ string, address *string) bool { return *address == "" })
 	return all
 }

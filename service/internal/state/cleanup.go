@@ -55,10 +55,8 @@ func (s *State) RemoveStaleStaging() error {
 func (s *State) quarantineOrphans() error {
 	known := map[string]bool{}
 	for _, c := range s.Caches() {
-		for _, sh := range c.Shards {
-			for _, n := range sh.Nodes {
-				known[n.ID] = true
-			}
+		for _, n := range c.Processes() {
+			known[n.ID] = true
 		}
 	}
 	list, err := os.ReadDir(s.NodeDir(""))

@@ -48,6 +48,10 @@ func (s *State) FailoverEvent(c *records.Cache, before bool) {
 
 func (s *State) NodeEvent(c *records.Cache, node, format string, values ...any) {
 	text := fmt.Sprintf(format, values...)
+	if c.Serverless != nil { // its nodes are not in the API
+		s.BeforePublish(func() { s.Log.Info(text, "cache", c.ID) })
+		return
+	}
 	if c.Kind().Partitioned { // the API identifies these nodes by number
 		node, text = c.ID, strings.ReplaceAll(text, c.ID+".", "")
 	}

@@ -46,11 +46,9 @@ func (s *State) registerSelf() error {
 		if c.Shards[0].Nodes[0].Host != "" {
 			continue
 		}
-		if _, err := s.TableOf(c.Group).Change(c.ID, func(c *records.Cache) error {
-			for _, sh := range c.Shards {
-				for _, n := range sh.Nodes {
-					n.Host = s.HostID()
-				}
+		if _, err := s.TableAt(records.KeyOf(c)).Change(c.ID, func(c *records.Cache) error {
+			for _, n := range c.Processes() {
+				n.Host = s.HostID()
 			}
 			return nil
 		}); err != nil {

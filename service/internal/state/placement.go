@@ -7,6 +7,7 @@ package state
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -29,7 +30,7 @@ func (s *State) PlaceNodes(c *records.Cache) error {
 		return nil
 	}
 	used, before := s.AllocatedMemory(), map[string]int64{}
-	if old := s.TableOf(c.Group).Rows[c.ID]; old != nil {
+	if old := s.CacheAt(records.KeyOf(c)); old != nil {
 		old.AddTo(before)
 	}
 	for id, memory := range before {
@@ -51,11 +52,16 @@ func (s *State) PlaceNodes(c *records.Cache) error {
 			}
 			settled = false
 			if n.Host = s.HostFor(c, sh, n.Zone, used); n.Host == "" {
-				return api.InsufficientCacheClusterCapacityFault.New("The %d nodes of a shard need one host each with %s free; hosts: %s", len(sh.Nodes), Gib(c.Memory), s.hostList(used))
+				return api.InsufficientCacheClusterCapacityFault.New("The %d nodes of a shard need one host each with %s free; hosts: %s", len(sh.Nodes), Gib(c.MemoryOf(sh)), s.hostList(used))
 			}
-			if used[n.Host] += c.Memory; s.MultiHost() {
+			if used[n.Host] += c.MemoryOf(sh); s.MultiHost() {
 				n.Zone = s.Hosts().Rows[n.Host].Zone
 			}
+		}
+	}
+	if c.Serverless != nil && c.Serverless.Gateway.Host == "" {
+		if c.Serverless.Gateway.Host = s.HostForGateway(c, used); c.Serverless.Gateway.Host == "" {
+			return api.InsufficientCacheClusterCapacityFault.New("The endpoint needs a host with %s free; hosts: %s", Mib(records.GatewayMemory), s.hostList(used))
 		}
 	}
 	if !settled && c.MultiAZ && s.MultiHost() {
@@ -98,10 +104,25 @@ func (s *State) HostFor(c *records.Cache, sh *records.Shard, zone string, used m
 	}
 	for id, h := range s.Hosts().Rows {
 		taken := s.MultiHost() && slices.ContainsFunc(sh.Nodes, func(n *records.Node) bool { return n.Host == id })
-		if taken || s.HostLost(id) || h.Memory != 0 && used[id]+c.Memory > h.Memory {
+		if taken || s.HostLost(id) || h.Memory != 0 && used[id]+c.MemoryOf(sh) > h.Memory {
 			continue
 		}
 		if best == "" || order(id, best) < 0 {
+			best = id
+		}
+	}
+	return best
+}
+
+// HostForGateway chooses the host for the gateway of a serverless cache, preferably that of its first primary, which
+// saves a network hop. It returns "" if every host is full.
+func (s *State) HostForGateway(c *records.Cache, used map[string]int64) (best string) {
+	for _, id := range slices.Sorted(maps.Keys(s.Hosts().Rows)) {
+		switch h := s.Hosts().Rows[id]; {
+		case s.HostLost(id), h.Memory != 0 && used[id]+records.GatewayMemory > h.Memory:
+		case id == c.FallbackNode().Host:
+			return id
+		case best == "" || used[id] < used[best]:
 			best = id
 		}
 	}

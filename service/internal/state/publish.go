@@ -117,7 +117,7 @@ func (s *State) assignEndpoints(c *records.Cache) error {
 				return api.InsufficientCacheClusterCapacityFault.New("Cannot allocate a port for %s: %v", c.ID, err)
 			}
 		}
-		if name == "" && old.Domain != "" {
+		if name == "" && e.Name != "" && old.Domain != "" {
 			name = e.Name
 			for i := 2; usedNames[name]; i++ {
 				name = e.Name + "-" + strconv.Itoa(i)
@@ -139,6 +139,9 @@ func (s *State) freePort(address string, used map[int]bool) (int, error) {
 	low := func(a netip.Addr) uint32 {
 		b := a.As16()
 		return binary.BigEndian.Uint32(b[12:])
+	}
+	if ip, _, err := net.SplitHostPort(address); err == nil { // see Cache.ReaderAddress
+		address = ip
 	}
 	at, err := netip.ParseAddr(address)
 	if err != nil {
@@ -180,7 +183,7 @@ func (s *State) PublishEndpoints() (err error) {
 			continue
 		}
 		err = errors.Join(err, s.Update(func(s *State) error {
-			now, err := s.ChangeCache(c.Group, c.ID, func(c *records.Cache) error {
+			now, err := s.ChangeCacheAt(records.KeyOf(c), func(c *records.Cache) error {
 				c.Public = s.wantedPublication(c.Public)
 				return nil
 			})

@@ -210,19 +210,26 @@ func (s *State) CreateCache(c *records.Cache) error {
 	return nil
 }
 
-// ChangeCache applies f to a copy of a cache's record, places new nodes, and stores the result. It returns nil, nil if
+// ChangeCache is ChangeCacheAt for a replication group or a cache cluster.
+func (s *State) ChangeCache(group bool, id string, f func(c *records.Cache) error) (*records.Cache, error) {
+	return s.ChangeCacheAt(records.Key{Group: group, Id: id}, f)
+}
+
+// ChangeCacheAt applies f to a copy of a cache's record, places new nodes, and stores the result. It returns nil, nil if
 // there is no such cache.
-func (s *State) ChangeCache(group bool, id string, f func(c *records.Cache) error) (_ *records.Cache, err error) {
+func (s *State) ChangeCacheAt(key records.Key, f func(c *records.Cache) error) (_ *records.Cache, err error) {
 	s = s.Begin()
 	defer s.End(&err)
 	defer clear(s.Pool.Offered)
-	return s.TableOf(group).Change(id, func(c *records.Cache) error {
-		was := s.TableOf(group).Rows[id]
+	return s.TableAt(key).Change(key.Id, func(c *records.Cache) error {
+		was := s.CacheAt(key)
 		if err := f(c); err != nil {
 			return err
 		}
 		if was.Status == records.StatusAvailable && c.Status == records.StatusModifying {
-			c.Changes, c.Added = records.DescribeChanges(was, c), records.AddedNodes(was, c)
+			if c.Added = records.AddedNodes(was, c); c.Serverless == nil { // whose nodes are not in the API
+				c.Changes = records.DescribeChanges(was, c)
+			}
 			c.Migrated = was.Migration != nil
 		}
 		if err := s.PlaceNodes(c); err != nil {
@@ -246,7 +253,7 @@ func (s *State) RemoveCache(c *records.Cache) (err error) {
 	if err := s.releaseAddresses(c, nil); err != nil {
 		return err
 	}
-	return s.TableOf(c.Group).Remove(c.ID)
+	return s.TableAt(records.KeyOf(c)).Remove(c.ID)
 }
 
 // Await calls done after each commit until it returns true, the limit has passed or ctx is canceled.
@@ -292,7 +299,7 @@ func (s *State) InsertCache(c *records.Cache) (err error) {
 	if err := s.assignEndpoints(c); err != nil {
 		return err
 	}
-	return s.TableOf(c.Group).Put(c.ID, c)
+	return s.TableAt(records.KeyOf(c)).Put(c.ID, c)
 }
 
 // openMetrics opens the stores of metrics and alarms.

@@ -34,6 +34,9 @@ func newTable(domain, self string, hosts map[string]*records.Host, caches []*rec
 			continue
 		}
 		for _, e := range c.ClientEndpoints() {
+			if c.Public.Names[e.Address] == "" { // it shares the name of another endpoint
+				continue
+			}
 			name := c.Public.Names[e.Address] + "." + apex
 			// NXDOMAIN for a parent would deny the names below it, so it exists without addresses.
 			for parent := name; parent != apex; _, parent, _ = strings.Cut(parent, ".") {

@@ -31,10 +31,10 @@ type FakeFleet struct {
 
 // NewFleet returns a fleet with a host in each of the zones. The first is the leader.
 func NewFleet(t testing.TB, zones ...string) *FakeFleet {
-	f := &FakeFleet{Machines: map[string]machine.Machine{}, self: records.Host{Address: "1", Zone: zones[0]}, expires: map[string]time.Time{}, rows: map[string]map[string][]byte{records.TableHosts: {}}}
+	f := &FakeFleet{Machines: map[string]machine.Machine{}, self: records.Host{Address: "1", Zone: zones[0], Serverless: true}, expires: map[string]time.Time{}, rows: map[string]map[string][]byte{records.TableHosts: {}}}
 	for i, zone := range zones {
 		id := strconv.Itoa(i + 1)
-		text, err := json.Marshal(records.Host{Address: id, Zone: zone})
+		text, err := json.Marshal(records.Host{Address: id, Zone: zone, Serverless: true})
 		if err != nil {
 			t.Fatal(err)
 		}

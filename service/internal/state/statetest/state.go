@@ -46,7 +46,7 @@ func OpenIn(t testing.TB, dir string, fleet state.Fleet, caches ...*records.Cach
 	t.Cleanup(s.Close)
 	for _, c := range caches {
 		c.Status = records.StatusAvailable
-		if err := s.TableOf(c.Group).Put(c.ID, c); err != nil {
+		if err := s.TableAt(records.KeyOf(c)).Put(c.ID, c); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -1,0 +1,158 @@
+//go:build linux
+
+// The part of a cache's record that only serverless caches have.
+
+package records
+
+import (
+	"net"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Serverless makes a cache a serverless one. Its nodes are run like those of a replication group, but clients reach
+// only its gateway, and the controller chooses its size.
+type Serverless struct {
+	Memcached bool     `json:",omitempty"` // the gateway translates Memcached's protocols for the Redis nodes
+	Subnets   []string `json:",omitempty"`
+	UsageLimits
+
+	Gateway   *Node // its address is the endpoint
+	Draining  *Node `json:",omitempty"` // the previous gateway, until its clients have left
+	Gateways  int   // how many there have been
+	Modifying bool  `json:",omitempty"` // a modification through the API has not reached all servers yet
+	// PausedUntil delays the next move or resharding after one has been rolled back.
+	PausedUntil time.Time `json:",omitzero"`
+}
+
+// UsageLimits are the CacheUsageLimits of the API. 0 means that a limit is not set.
+type UsageLimits struct {
+	MinStorageGB int `json:",omitempty"`
+	MaxStorageGB int `json:",omitempty"`
+	MinECPU      int `json:",omitempty"`
+	MaxECPU      int `json:",omitempty"`
+}
+
+// Capacity is the size of a serverless cache's shard.
+type Capacity struct {
+	Limit int64 `json:",omitempty"` // the maxmemory of its nodes
+	// Evicting means that the limit cannot grow. Otherwise nothing is evicted, and a write waits for a higher limit.
+	Evicting bool `json:",omitempty"`
+	Starved  bool `json:",omitempty"` // it is evicting because the hosts have no room, which an event has reported
+}
+
+// GatewayMemory is reserved for a gateway on its host.
+const GatewayMemory = 32 << 20
+
+// NodeMemory returns the memory to reserve for a node with a limit. A quarter of it is not for data, as with the
+// default of reserved-memory-percent.
+func NodeMemory(limit int64) int64 { return limit + limit/3 }
+
+// MemoryOf returns the memory that is reserved for each node of a shard.
+func (c *Cache) MemoryOf(sh *Shard) int64 {
+	if c.Serverless != nil {
+		return NodeMemory(sh.Limit)
+	}
+	return c.Memory
+}
+
+// serverlessInfix is in the names of nodes and endpoints. The names that callers choose cannot contain a dot.
+const serverlessInfix = ".serverless"
+
+// NewGateway gives a serverless cache a gateway with a new ID, which has yet to be placed on a host.
+func (c *Cache) NewGateway(address string, now time.Time) {
+	c.Serverless.Gateways++
+	id := c.ID + serverlessInfix + "-gateway-" + strconv.Itoa(c.Serverless.Gateways)
+	c.Serverless.Gateway = &Node{ID: id, Address: address, Created: now.UTC()}
+}
+
+// ServerlessKey returns the key of the serverless cache with a name.
+func ServerlessKey(name string) Key { return Key{Group: true, Id: name, Serverless: true} }
+
+// APIEngine returns the engine that clients see.
+func (c *Cache) APIEngine() string {
+	if c.Serverless != nil && c.Serverless.Memcached {
+		return EngineMemcached
+	}
+	return c.Engine
+}
+
+// MajorVersion returns the MajorEngineVersion of a serverless cache, such as 7, or 1.6 for Memcached.
+func (c *Cache) MajorVersion() string {
+	parts := strings.Split(c.Version, ".")
+	if c.APIEngine() == EngineMemcached && len(parts) > 1 {
+		return parts[0] + "." + parts[1]
+	}
+	return parts[0]
+}
+
+// Scaling reports whether the nodes or shards of a serverless cache are changing.
+func (c *Cache) Scaling() bool { return c.Serverless != nil && c.Status == StatusModifying }
+
+// APIStatus returns the status of a serverless cache as callers see it, which scaling and snapshots do not change.
+func (c *Cache) APIStatus() string {
+	switch {
+	case c.Status == StatusCreating, c.Status == StatusDeleting, c.Status == StatusFailed:
+		return c.Status
+	case c.Serverless.Modifying:
+		return StatusModifying
+	}
+	return StatusAvailable
+}
+
+// ClientPort returns the port of the cache's endpoint.
+func (c *Cache) ClientPort() int {
+	if c.Serverless != nil {
+		return KindOf(c.APIEngine()).DefaultPort
+	}
+	return c.Port
+}
+
+// ReaderAddress identifies the reader endpoint of a serverless cache wherever an address does. It includes the port,
+// because both endpoints have the gateway's address.
+func (c *Cache) ReaderAddress() string {
+	return net.JoinHostPort(c.Serverless.Gateway.Address, strconv.Itoa(c.ClientPort()+1))
+}
+
+// splitAddress returns the IP address and the port behind one of the cache's addresses.
+func (c *Cache) splitAddress(address string) (ip string, port int) {
+	switch {
+	case c.Serverless == nil || c.Serverless.Gateway == nil:
+	case address == c.Serverless.Gateway.Address:
+		return address, c.ClientPort()
+	case address == c.ReaderAddress():
+		return c.Serverless.Gateway.Address, c.ClientPort() + 1
+	}
+	return address, c.Port
+}
+
+// Gateways returns the gateway of a serverless cache, and its predecessor while that drains.
+func (c *Cache) Gateways() []*Node {
+	switch {
+	case c.Serverless == nil:
+		return nil
+	case c.Serverless.Draining != nil:
+		return []*Node{c.Serverless.Gateway, c.Serverless.Draining}
+	}
+	return []*Node{c.Serverless.Gateway}
+}
+
+// Processes returns all nodes, followed by the gateways.
+func (c *Cache) Processes() (list []*Node) {
+	for _, sh := range c.Shards {
+		list = append(list, sh.Nodes...)
+	}
+	return append(list, c.Gateways()...)
+}
+
+// Process returns a node or a gateway, or nil.
+func (c *Cache) Process(id string) *Node {
+	for _, n := range c.Gateways() {
+		if n.ID == id {
+			return n
+		}
+	}
+	_, n := c.Find(id)
+	return n
+}
