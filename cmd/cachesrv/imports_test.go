@@ -72,6 +72,7 @@ var redisLayers = map[string][]string{
 	"scriptstore": {"command"},
 	"introspect":  {"command"},
 	"tenants":     {"command"},
+	"iam":         {"command"},
 	"migrate":     {"command"},
 	"snapshot":    {"command", "scriptstore"},
 	"replication": {"command", "scriptstore", "snapshot"},

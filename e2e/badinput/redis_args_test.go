@@ -22,7 +22,8 @@ var hostile = []string{
 
 // notCalled are commands that end or stall the server, or change what later replies look like, when they are called rightly.
 var notCalled = []string{"shutdown", "debug", "quit", "unsubscribe", "punsubscribe", "sunsubscribe", "reset", "monitor", "sync", "psync", "subscribe", "psubscribe", "ssubscribe", "replicaof", "slaveof", "failover", "multi", "hello",
-	"client", "wait", "waitaof", "blpop", "brpop", "brpoplpush", "blmove", "blmpop", "bzpopmin", "bzpopmax", "bzmpop", "xread", "xreadgroup", "eval", "evalsha", "exec", "config"}
+	"client", "wait", "waitaof", "blpop", "brpop", "brpoplpush", "blmove", "blmpop", "bzpopmin", "bzpopmax", "bzmpop", "xread", "xreadgroup", "eval", "evalsha", "exec", "config",
+	"cachesrv|assume"} // closes the connection if the credential is wrong
 
 // commandNames are the names in our COMMAND, subcommands as two words.
 func commandNames(c *harness.Conn) [][]string {
@@ -35,7 +36,9 @@ func commandNames(c *harness.Conn) [][]string {
 		out = append(out, []string{name})
 		if len(e.Elems) > 9 {
 			for _, sub := range e.Elems[9].Elems {
-				out = append(out, strings.SplitN(sub.Elems[0].Str, "|", 2))
+				if full := sub.Elems[0].Str; !slices.Contains(notCalled, full) {
+					out = append(out, strings.SplitN(full, "|", 2))
+				}
 			}
 		}
 	}

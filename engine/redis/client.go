@@ -11,6 +11,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/acl"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/iam"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/tenants"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
@@ -59,6 +60,7 @@ type client struct {
 
 	watch  *core.Watch      // keys of WATCH, nil without
 	tier   *tierwait.Waiter // nil without a disk tier, and for clients that cannot be suspended
+	iam    *iam.Session     // nil unless it has logged in with an access key
 	script *runner          // of an agent: the script that it works for
 
 	logged   uint64 // position of its last change in the log
@@ -191,6 +193,9 @@ func (c *client) TellAtOnce(list [][][]byte) {
 // redact marks an argument as a secret: it appears neither in the slow log nor to monitors.
 func (c *client) redact(arg int) { c.redacted |= 1 << min(arg, lastBit) }
 
+// redactFrom marks an argument and all that follow it.
+func (c *client) redactFrom(arg int) { c.redacted |= ^uint64(0) << arg }
+
 // secret tells whether an argument was marked, or stands so far behind that it shares its mark with others.
 func (c *client) secret(arg int) bool { return c.redacted&(1<<min(arg, lastBit)) != 0 }
 
@@ -205,5 +210,6 @@ func (c *client) Closed(*engine.Worker) {
 	c.endMonitor()
 	c.forgetPaused()
 	c.limit.Release()
+	c.iam.End()
 	c.untrack()
 }

@@ -162,9 +162,7 @@ func (c *client) rules(r acl.Rules) {
 
 // ACL SETUSER username [rule …]
 func cmdACLSETUSER(c *client) error {
-	for i := 2; i < len(c.Args); i++ {
-		c.redact(i)
-	}
+	c.redactFrom(2)
 	name := string(c.Args[2])
 	if !acl.ValidName(name) {
 		return command.ReplyError("ERR Usernames can't contain spaces or null characters")
@@ -184,9 +182,7 @@ func cmdACLSETUSER(c *client) error {
 
 // ACL DELUSER username [username …]
 func cmdACLDELUSER(c *client) error {
-	for i := 2; i < len(c.Args); i++ {
-		c.redact(i)
-	}
+	c.redactFrom(2)
 	for _, name := range c.Args[2:] {
 		if string(name) == acl.DefaultName {
 			return command.ReplyError("ERR The 'default' user cannot be removed")
@@ -253,6 +249,7 @@ func cmdACLLOAD(c *client) error {
 	if err != nil {
 		return command.Errorf("ERR %v", err)
 	}
+	c.e.logins.Reload()
 	c.userChanged(c.e.users.Default, before, after)
 	c.endSessions(ended...)
 	c.OK()

@@ -8,13 +8,14 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/insight"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/iam"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/keyevents"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/tags"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/tenants"
 )
 
 func cachesrvCommands() []*command.Row {
-	return []*command.Row{{Name: "cachesrv", Arity: -2, Group: "server", Since: "7.2.0", Cost: "Depends on the subcommand.", Sum: "Commands specific to cachesrv.", Subs: slices.Concat(tags.Subcommands(), keyevents.Subcommands(), []*command.Row{
+	return []*command.Row{{Name: "cachesrv", Arity: -2, Group: "server", Since: "7.2.0", Cost: "Depends on the subcommand.", Sum: "Commands specific to cachesrv.", Subs: slices.Concat(tags.Subcommands(), keyevents.Subcommands(), iam.Subcommands(server(cmdCACHESRVVERIFY), server(cmdCACHESRVASSUME)), []*command.Row{
 		{Name: "top", Arity: -2, Flags: command.Admin | command.NoScript | command.NoMulti | command.Loading | command.Stale, Run: server(cmdCACHESRVTOP), Since: "7.2.0",
 			Syntax: `[section:<PREFIXES | BIGKEYS | HOTKEYS | TYPES>] ["COUNT" count:int]`, Cost: "O(N) with up to 16,384 keys, else O(1)",
 			Tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
@@ -100,6 +101,8 @@ func cmdCACHESRVADVISE(c *client) error {
 func cmdCACHESRVHELP(c *client) error {
 	c.Help(
 		"ADVISE", "    Estimate the hit rate with half and double the memory, and with other policies.",
+		"ASSUME <user> <credential>", "    For gateways: become the user of a credential from VERIFY.",
+		"VERIFY <user> <password>", "    For gateways: check a login, and return a credential and its lifetime.",
 		"EVENTS SET <stream> [PREFIX <prefix>] [ON <event> ...] [WITHVALUE] [MAXLEN <length>] | DEL <stream> | LIST",
 		"    Append the events expired, evicted and deleted to a stream.",
 		"INVALIDATE <tag> [<tag> ...]", "    Delete the keys that have one of the tags.",

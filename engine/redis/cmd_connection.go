@@ -87,16 +87,14 @@ func (c *client) selectDB(db int) {
 
 // AUTH [username] password
 func cmdAUTH(c *client) error {
+	c.redactFrom(1)
 	switch len(c.Args) {
 	case 2:
-		c.redact(1)
 		if c.e.users.Default.User().NoPass && !c.e.settings.Bool("auth-optional") {
 			return errNoPassSet
 		}
 		return c.auth(wordDefault, c.Args[1])
 	case 3:
-		c.redact(1)
-		c.redact(2)
 		return c.auth(c.Args[1], c.Args[2])
 	}
 	return command.ErrSyntax
@@ -112,6 +110,7 @@ func (c *client) auth(user, password []byte) error {
 
 // HELLO [protover [AUTH username password] [SETNAME clientname]]
 func cmdHELLO(c *client) error {
+	c.redactFrom(2) // until the options are parsed, any of them may be a secret
 	v3 := c.V3
 	s := command.Scanner{Args: c.Args[1:]}
 	if s.More() {
@@ -126,13 +125,13 @@ func cmdHELLO(c *client) error {
 		s.Args = s.Args[1:]
 	}
 	var user, password, name []byte
+	var secrets uint64
 	for len(s.Args) > 0 {
 		switch {
 		case command.EqualFold(s.Args[0], "auth") && len(s.Args) > 2:
 			user, password = s.Args[1], s.Args[2]
 			at := len(c.Args) - len(s.Args)
-			c.redact(at + 1)
-			c.redact(at + 2)
+			secrets |= 1<<min(at+1, lastBit) | 1<<min(at+2, lastBit)
 			s.Args = s.Args[3:]
 		case command.EqualFold(s.Args[0], "setname") && len(s.Args) > 1:
 			name = s.Args[1]
@@ -144,7 +143,7 @@ func cmdHELLO(c *client) error {
 			return command.Errorf("ERR Syntax error in HELLO option '%s'", command.CString(s.Args[0], len(s.Args[0])))
 		}
 	}
-	if user != nil {
+	if c.redacted = secrets; user != nil {
 		if err := c.login(user, password); err != nil || c.parked {
 			return err
 		}

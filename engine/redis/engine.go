@@ -23,6 +23,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/acl"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/iam"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/migrate"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/snapshot"
@@ -49,6 +50,7 @@ type Engine struct {
 
 	limits     *tenants.Limits
 	users      *acl.Book
+	logins     *iam.Logins
 	denials    acl.Log
 	penalties  acl.Penalties
 	loginDelay *config.Value // auth-delay-max
@@ -180,6 +182,7 @@ func newEngine(store *core.Store, settings *config.Settings, log hclog.Logger, f
 	e.shared.Events.Ask(command.Class(notify.Int()))
 	settings.OnChange("notify-keyspace-events", func(string) { e.shared.Events.Ask(command.Class(notify.Int())) })
 	e.users = acl.NewBook(forRules(e.table))
+	e.logins = iam.New(e.users, e.log)
 	if err := e.openUsers(); err != nil {
 		return e, err
 	}

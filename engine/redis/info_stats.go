@@ -74,6 +74,8 @@ var statsRows = []infoRow{
 	stat.Counter("acl_access_denied_key", "Commands denied by ACL key permissions.", "acl_access_denied_key_total", denied(acl.DeniedKey)),
 	stat.Counter("acl_access_denied_channel", "Commands denied by ACL channel permissions.", "acl_access_denied_channel_total", denied(acl.DeniedChannel)),
 	stat.Counter("acl_access_denied_db", "Commands denied by ACL database permissions.", "acl_access_denied_db_total", denied(acl.DeniedDatabase)),
+	stat.Counter("iam_authentication_expirations", "Connections closed 12 hours after their IAM login.", "iam_authentication_expirations_total", func(r *reading) any { return r.e.logins.Expirations.Load() }),
+	stat.Counter("iam_authentication_throttled", "IAM logins that were delayed after failed logins.", "iam_authentication_throttled_total", func(r *reading) any { return r.e.logins.Throttled.Load() }),
 	stat.Counter("protocol_errors", "Connections closed for protocol errors.", "protocol_errors_total", func(r *reading) any { return r.e.protocolErrors.Load() }),
 	stat.Counter("loops_handed_over", "Times that a network loop moved to another thread because of a long-running command.", "loops_handed_over_total", func(r *reading) any { return r.net().HandOvers }),
 	stat.Counter("connections_moved", "Connections that were moved to another network loop.", "connections_moved_total", func(r *reading) any { return r.net().Moved }),

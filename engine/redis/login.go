@@ -13,6 +13,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/redis/acl"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/iam"
 )
 
 var wordDefault = []byte(acl.DefaultName)
@@ -70,6 +71,7 @@ func (e *Engine) openUsers() error {
 		e.log.Warn("requirepass is ignored when aclfile is set: the ACL file defines the default user")
 	}
 	_, _, _, err := e.users.Load(file)
+	e.logins.Reload()
 	return err
 }
 
@@ -136,6 +138,7 @@ func (e *Engine) MustAuthenticate() bool { return e.users.Default.User().Locked(
 // become gives the connection a user's rights.
 func (c *client) become(a *acl.Account, authed bool) {
 	c.limit.Release()
+	c.iam.End()
 	c.public.user.Store(a)
 	c.authed = authed
 	c.setBit(bitAuthed, authed)
@@ -170,27 +173,71 @@ func (c *client) recognize() {
 // address has to wait, and the request comes again.
 func (c *client) login(name, password []byte) error {
 	if c.mustWait() {
+		c.e.logins.Delayed(password)
 		return nil
 	}
-	a := c.e.users.Login(name, password)
-	if a != nil {
-		limited := c.needsAuth()
-		c.become(a, true)
-		if !a.Gone() { // who deletes an account looks for its connections after it is gone
-			if limited {
-				c.conn.SetLimits(nil)
-			}
-			c.settle()
-			return nil
-		}
-		c.logOut()
+	id, err := c.e.logins.Verify(name, password, c.multi != nil)
+	if err != nil || c.assume(id) {
+		return err
 	}
-	c.e.denials.Add(acl.Event{Reason: acl.DeniedAuth, Context: c.context(), Object: string(c.Args[0]), Username: string(name), Client: string(c.describe(nil, c.conn))},
-		time.Now(), c.e.aclMax.Int())
 	if from := c.address(); from.IsValid() {
 		c.e.penalties.Failed(from, c.e.clock(), c.maxDelay())
 	}
+	return c.refuseLogin(name)
+}
+
+// assume gives the connection an identity, and reports whether that is valid.
+func (c *client) assume(id iam.Identity) (ok bool) {
+	if id.Account == nil {
+		return false
+	}
+	limited := c.needsAuth()
+	c.become(id.Account, true)
+	// Checked after become, because a deletion or a revocation looks for connections after it has taken effect.
+	if c.iam, ok = c.e.logins.Begin(id, c.conn); !ok || id.Account.Gone() {
+		c.logOut()
+		return false
+	}
+	if limited {
+		c.conn.SetLimits(nil)
+	}
+	c.settle()
+	return true
+}
+
+// refuseLogin records a failed login in the ACL log.
+func (c *client) refuseLogin(name []byte) error {
+	c.e.denials.Add(acl.Event{Reason: acl.DeniedAuth, Context: c.context(), Object: string(c.Args[0]), Username: string(name), Client: string(c.describe(nil, c.conn))},
+		time.Now(), c.e.aclMax.Int())
 	return errWrongPass
+}
+
+// CACHESRV VERIFY username password
+func cmdCACHESRVVERIFY(c *client) error {
+	c.redactFrom(2)
+	if err := iam.MayActForOthers(c.public.user.Load()); err != nil {
+		return err
+	}
+	id, err := c.e.logins.Verify(c.Args[2], c.Args[3], false)
+	if err != nil || id.Account == nil {
+		return c.refuseLogin(c.Args[2])
+	}
+	id.Reply(&c.Context, c.Args[3])
+	return nil
+}
+
+// CACHESRV ASSUME username credential
+func cmdCACHESRVASSUME(c *client) error {
+	c.redactFrom(2)
+	if err := iam.MayActForOthers(c.public.user.Load()); err != nil {
+		return err
+	}
+	if !c.assume(c.e.logins.Assume(c.Args[2], c.Args[3])) {
+		c.close("invalid credential") // pipelined requests must not run with the gateway's permissions
+		return errWrongPass
+	}
+	c.OK()
+	return nil
 }
 
 // maxDelay is the longest wait before a login.

@@ -14,6 +14,8 @@ import (
 
 // clientCommands is an allow list, so that a new command or subcommand is refused until it is added. It leaves out what
 // the service owns, as ElastiCache does: configuration, users, persistence, replication and the cluster's topology.
+// CACHESRV ASSUME and VERIFY are listed because nodes of earlier releases reject a rule that names them. They refuse
+// every user that has a restriction, which all clients do.
 var clientCommands = strings.Fields(`
 	bitcount bitfield bitfield_ro bitop bitpos getbit setbit
 
@@ -63,7 +65,7 @@ var clientCommands = strings.Fields(`
 	acl|cat acl|dryrun acl|genpass acl|getuser acl|help acl|list acl|log acl|users acl|whoami cachesrv|top
 	cachesrv|tag cachesrv|tags cachesrv|invalidate cachesrv|invalidate-prefix cachesrv|events
 	cachesrv|tags-dropped cachesrv|prefix-done cachesrv|event-added cachesrv|event-done
-	cachesrv|limit cachesrv|quota
+	cachesrv|limit cachesrv|quota cachesrv|assume cachesrv|verify
 	cachesrv|advise cachesrv|help command command|count command|docs command|getkeys command|getkeysandflags
 	command|help command|info command|list commandlog|get commandlog|len commandlog|reset commandlog|help dbsize
 	hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop
