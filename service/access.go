@@ -5,54 +5,48 @@
 package service
 
 import (
-	"errors"
-	"fmt"
-	"io/fs"
-	"path/filepath"
-	"strings"
+	"maps"
+	"net/http"
+	"sync"
 
-	"github.com/cachesrv/cachesrv/config/bom"
-)
-
-// accessFile has one access key and its secret per line, optionally followed by readOnlyWord.
-const (
-	accessFile   = "access-keys"
-	readOnlyWord = "read-only"
+	"github.com/cachesrv/cachesrv/service/internal/access"
 )
 
 // Keys returns the secrets of the access keys that have full access. Without the file it returns none, and only local
 // requests are allowed.
-func Keys(dir string) (map[string]string, error) { return readKeys(dir, false) }
-
-// ReadOnlyKeys returns the secrets of the access keys that may change nothing.
-func ReadOnlyKeys(dir string) (map[string]string, error) { return readKeys(dir, true) }
-
-func readKeys(dir string, readOnly bool) (map[string]string, error) {
-	path := filepath.Join(dir, accessFile)
-	lines, err := bom.ReadLines(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
+func Keys(dir string) (map[string]string, error) {
+	keys, err := access.Read(dir)
 	if err != nil {
 		return nil, err
 	}
-	keys, restricted := map[string]string{}, map[string]bool{}
-	for _, line := range lines {
-		words := strings.Fields(line.Text)
-		marked := len(words) == 3 && words[2] == readOnlyWord
-		// The errors do not quote the line, which may be a secret.
-		if len(words) != 2 && !marked || words[1] == readOnlyWord {
-			return nil, fmt.Errorf("%s:%d: expected an access key and its secret, optionally followed by %s", path, line.Number, readOnlyWord)
-		}
-		if before, listed := restricted[words[0]]; listed && before != marked {
-			return nil, fmt.Errorf("%s:%d: the access key is listed both with and without %s", path, line.Number, readOnlyWord)
-		}
-		if restricted[words[0]] = marked; marked == readOnly {
-			keys[words[0]] = words[1]
-		}
+	return keys.Full, nil
+}
+
+// ReadOnlyKeys returns the secrets of the access keys that may change nothing.
+func ReadOnlyKeys(dir string) (map[string]string, error) {
+	keys, err := access.Read(dir)
+	if err != nil {
+		return nil, err
 	}
-	if len(lines) == 0 {
-		return nil, fmt.Errorf("%s contains no access keys: add one, or remove the file to allow only local requests", path)
+	return keys.ReadOnly, nil
+}
+
+// WithKeys returns a handler that follows the edits of the access keys. It calls build for the current keys, and again
+// after each change. build must not modify the maps.
+func (s *Service) WithKeys(build func(full, readOnly map[string]string) http.Handler) http.Handler {
+	var mu sync.Mutex // guards the two variables below
+	version := s.state.Local.Access.Current()
+	handler := build(version.Full, version.ReadOnly)
+	current := func() http.Handler {
+		mu.Lock()
+		defer mu.Unlock()
+		if now := s.state.Local.Access.Current(); now != version {
+			if !maps.Equal(now.Full, version.Full) || !maps.Equal(now.ReadOnly, version.ReadOnly) {
+				handler = build(now.Full, now.ReadOnly)
+			}
+			version = now
+		}
+		return handler
 	}
-	return keys, nil
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { current().ServeHTTP(w, r) })
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/config/bom"
+	"github.com/cachesrv/cachesrv/service/internal/access"
 	"github.com/cachesrv/cachesrv/service/internal/state"
 	"github.com/cachesrv/cachesrv/service/internal/state/statetest"
 	"github.com/cachesrv/cachesrv/service/subscriber"
@@ -23,7 +24,7 @@ func TestOperatorFilesAsEditorsSaveThem(t *testing.T) {
 		}
 	}
 	for _, head := range []string{"\ufeff# ops\r\n", "# ops\r", "# first part\n\ufeff# ops\n", "\ufeff"} {
-		write(accessFile, head+"AKID secret")
+		write(access.FileName, head+"AKID secret")
 		if keys, err := Keys(s.Options.Dir); err != nil || !maps.Equal(keys, map[string]string{"AKID": "secret"}) {
 			t.Errorf("access keys after %q: %q, %v", head, keys, err)
 		}
@@ -38,7 +39,7 @@ func TestOperatorFilesAsEditorsSaveThem(t *testing.T) {
 		}
 	}
 
-	write(accessFile, "\xff\xfeA\x00 \x00b\x00")
+	write(access.FileName, "\xff\xfeA\x00 \x00b\x00")
 	if _, err := Keys(s.Options.Dir); !errors.Is(err, bom.ErrUTF16) {
 		t.Errorf("access keys in UTF-16: %v", err)
 	}
@@ -49,7 +50,7 @@ func TestReadOnlyKeys(t *testing.T) {
 		"A one\nB two read-only": true, "B two readonly": false, "B read-only": false, "B": false, "B two\nB two read-only": false,
 	} {
 		dir := t.TempDir()
-		if err := os.WriteFile(filepath.Join(dir, accessFile), []byte(content), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, access.FileName), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		full, err := Keys(dir)

@@ -123,6 +123,7 @@ func start(o Options, local *machine.Local, fleet state.Fleet) (*Service, error)
 	}
 	_ = s.PublishEndpoints() // before the first request; WatchEndpoints retries and logs a failure
 	manager := controller.StartManager(s)
+	s.Start("access keys", manager.WatchAccessKeys)
 	s.Start("endpoints", s.WatchEndpoints)
 	backups.Resume(s)
 	s.Start("snapshot schedule", func() { backups.RunSchedule(s) })

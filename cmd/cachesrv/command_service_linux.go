@@ -88,6 +88,7 @@ stops, and it adopts them again when it starts.`,
 	stop.Flags().StringVar(&o.Dir, "dir", "/var/lib/cachesrv/service", "data directory of the service")
 	c.AddCommand(stop, serviceAllowCommand(), serviceHostsCommand(), serviceCostsCommand(), serviceRecoverCommand(), serviceCACommand(), serviceCertificateCommand())
 	c.AddCommand(servicePairCommand(), serviceRegionsCommand(), serviceUnpairCommand())
+	c.AddCommand(serviceTokenCommand())
 	return c
 }
 
@@ -176,18 +177,13 @@ func awaitEnd(end func(), most time.Duration, log hclog.Logger) {
 
 // openService opens a service on this host alone, or this host's part in one that has several. end closes it.
 func openService(o service.Options, at service.HostOptions) (routes http.Handler, end func(), err error) {
-	full, err := service.Keys(o.Dir)
-	if err != nil {
+	if _, err := service.Keys(o.Dir); err != nil { // later mistakes in the file are only logged
 		return nil, nil, err
 	}
-	readOnly, err := service.ReadOnlyKeys(o.Dir)
-	if err != nil {
-		return nil, nil, err
-	}
-	keys := map[string]string{} // all that can log in
-	maps.Copy(keys, full)
-	maps.Copy(keys, readOnly)
-	serve := func(s *service.Service) http.Handler {
+	routesFor := func(s *service.Service, full, readOnly map[string]string) http.Handler {
+		keys := map[string]string{} // all that can log in
+		maps.Copy(keys, full)
+		maps.Copy(keys, readOnly)
 		access := api.Options{Keys: full, ReadOnlyKeys: readOnly, Audit: s.Audit, Unreachable: s.Unreachable, Log: o.Log}
 		routes, answers := http.NewServeMux(), api.NewServer(s.Actions(), access).
 			Add(cloudwatch.Model, s.MetricActions()).Add(autoscaling.Model, s.ScalingActions()).Add(sns.Model, s.TopicActions()).Add(logs.Model, s.LogActions())
@@ -196,6 +192,9 @@ func openService(o service.Options, at service.HostOptions) (routes http.Handler
 		routes.Handle("/", answers)
 		routes.Handle(console.Base+"/", console.New(answers, s.Latest, keys, o.Log).WithNodes(consoleNodes(s)))
 		return routes
+	}
+	serve := func(s *service.Service) http.Handler {
+		return s.WithKeys(func(full, readOnly map[string]string) http.Handler { return routesFor(s, full, readOnly) })
 	}
 	if at.Address == "" && len(at.Join) == 0 && !service.HasHosts(o.Dir) {
 		s, err := service.Open(o)

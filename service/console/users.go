@@ -4,13 +4,20 @@ package console
 
 import (
 	"cmp"
+	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/cachesrv/cachesrv/service/api"
 )
 
 // builtInUser cannot be modified or deleted. It has no password and all permissions.
 const builtInUser = "default"
+
+const (
+	iamType  = "iam"
+	iamAbout = "It logs in with tokens that are signed with an access key, instead of a password."
+)
 
 func accessField(value string) field {
 	return input("AccessString", "Access string").with(value).help("ACL rules, such as: on ~orders:* +@read")
@@ -33,7 +40,17 @@ func (v *visit) users() (*screen, error) {
 		input("UserId", "User ID"), input("UserName", "User name").help("The name with which clients log in"),
 		password("Passwords.member.1", "Password"), accessField("on ~* +@all"), userEngineField(),
 	}}
-	return &screen{Title: "Users", About: "Users of Redis and Valkey caches. A cache admits the users of its user group.", Search: true, Sections: []section{{Table: t}, forms(create)}}, nil
+	createIAM := form{Title: "Create an IAM user", About: iamAbout, Action: "CreateUser", Hidden: []string{"AuthenticationMode.Type", iamType}, Button: "Create IAM user", Fields: []field{
+		input("UserId", "User ID").help("Also the name with which clients log in"), accessField("on ~* +@all"), userEngineField(),
+	}}
+	return &screen{Title: "Users", About: "Users of Redis and Valkey caches. A cache admits the users of its user group.", Search: true, Sections: []section{{Table: t}, forms(create, createIAM)}}, nil
+}
+
+// nameIAMUser gives a new IAM user its ID as its name.
+func nameIAMUser(form url.Values) {
+	if form.Get("Action") == "CreateUser" && form.Get("AuthenticationMode.Type") == iamType {
+		form.Set("UserName", form.Get("UserId"))
+	}
 }
 
 func userTable(users []api.User, actions func(*api.User) []form) *table {
@@ -73,6 +90,17 @@ func (v *visit) user() (*screen, error) {
 			Fields: []field{password("Passwords.member.1", "Password"), password("Passwords.member.2", "Second password").optional("none")},
 			Button: "Replace passwords", Confirm: "Replace the passwords of " + u.UserId + "?",
 		},
+	}
+	if authentication(u).Text == iamType {
+		passwords := &part.Forms[1]
+		passwords.About, passwords.Button, passwords.Confirm = "A password ends IAM authentication for this user.", "Use passwords", "Close the connections of "+u.UserId+" and use passwords?"
+		part.Snippets = []snippet{
+			{"Allow an access key, in the file access-keys of each host", "KEY SECRET connect-only connect=" + u.UserId + "@CACHE"},
+			{"Print a token, which is the password for 15 minutes", "cachesrv service token " + u.UserName + " CACHE"},
+		}
+	} else if strings.EqualFold(u.UserId, u.UserName) {
+		part.Forms = append(part.Forms, form{Title: "IAM authentication", About: iamAbout, Action: "ModifyUser", Hidden: []string{"UserId", u.UserId, "AuthenticationMode.Type", iamType},
+			Button: "Use IAM authentication", Confirm: "Remove the passwords of " + u.UserId + " and close its connections?"})
 	}
 	return detail(u.UserId, "Users", "users", part), nil
 }

@@ -142,6 +142,8 @@ var redisRows = append(append(machineRows[:len(machineRows):len(machineRows)], [
 	gauge("SaveInProgress", unitCount, "rdb_bgsave_in_progress"),
 	gauge("KeysTracked", unitCount, "tracking_total_keys"),
 	counter("AuthenticationFailures", unitCount, "acl_access_denied_auth"),
+	counter("IamAuthenticationExpirations", unitCount, "iam_authentication_expirations"),
+	counter("IamAuthenticationThrottling", unitCount, "iam_authentication_throttled"),
 	counter("CommandAuthorizationFailures", unitCount, "acl_access_denied_cmd"),
 	counter("KeyAuthorizationFailures", unitCount, "acl_access_denied_key"),
 	counter("DatabaseAuthorizationFailures", unitCount, "acl_access_denied_db"),

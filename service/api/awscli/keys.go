@@ -14,9 +14,9 @@ import (
 	"github.com/cachesrv/cachesrv/service/api"
 )
 
-// findKey checks the environment, unless a profile is selected, and then the credentials file. A missing key is not an
-// error, because a service without keys needs none.
-func findKey(profile string, getenv func(string) string) (api.Key, error) {
+// FindKey returns the caller's access key. It checks the environment, unless a profile is selected, and then the
+// credentials file. A missing key is not an error, because a service without keys needs none.
+func FindKey(profile string, getenv func(string) string) (api.Key, error) {
 	if key := (api.Key{ID: getenv("AWS_ACCESS_KEY_ID"), Secret: getenv("AWS_SECRET_ACCESS_KEY"), Session: getenv("AWS_SESSION_TOKEN")}); profile == "" && key.ID != "" {
 		return key, nil
 	}

@@ -52,7 +52,7 @@ func newClient(cmd *command, getenv func(string) string) (*client, error) {
 		return nil, fmt.Errorf("Invalid endpoint: %s", config.RedactURL(c.endpoint)) //nolint:staticcheck // the original's words
 	}
 	if !cmd.noSign {
-		if c.key, err = findKey(cmd.profile, getenv); err != nil {
+		if c.key, err = FindKey(cmd.profile, getenv); err != nil {
 			return nil, err
 		}
 	}

@@ -236,7 +236,7 @@ func addUsers(s *state.State, c *records.Cache, groups []string) error {
 	if len(c.Users) > 1 {
 		return api.InvalidParameterCombinationException.New("A replication group can have at most one user group")
 	}
-	return nil
+	return checkIAMUsers(s, c)
 }
 
 func deleteReplicationGroup(_ context.Context, s *state.State, in *api.DeleteReplicationGroupInput) (_ *api.DeleteReplicationGroupOutput, err error) {

@@ -49,8 +49,11 @@ func secretOf(passwords []string, none *bool, mode *api.AuthenticationMode) (lis
 		if len(passwords) > 0 || value(none, false) { // Terraform sends false with it
 			return nil, false, api.InvalidParameterCombinationException.New("Use AuthenticationMode, or Passwords and NoPasswordRequired, not both")
 		}
-		if mode.Type == "iam" {
-			return nil, false, unsupported("IAM authentication")
+		if mode.Type == iamType {
+			if len(mode.Passwords) > 0 {
+				return nil, false, api.InvalidParameterCombinationException.New("Password field is not allowed with authentication type: iam")
+			}
+			return []string{records.IAMPassword}, true, nil
 		}
 		passwords, none = mode.Passwords, new(mode.Type == noPassword)
 	}
@@ -84,6 +87,9 @@ func check(u *records.User) error {
 	if err := checkUserEngine(u.Engine); err != nil {
 		return err
 	}
+	if err := checkIAMName(u); err != nil {
+		return err
+	}
 	if strings.ContainsRune(u.Access, 0) { // in a selector it would end the rules
 		return api.InvalidParameterValueException.New("An access string must not contain null characters")
 	}
@@ -103,9 +109,11 @@ func check(u *records.User) error {
 }
 
 func renderUser(s *state.State, u *records.User) *api.User {
-	out := &api.User{UserId: u.ID, UserName: u.Name, Status: statusActive, Engine: u.Engine, MinimumEngineVersion: aclSince, AccessString: u.Access, UserGroupIds: []string{}, ARN: s.ARN("user", u.ID),
+	out := &api.User{UserId: u.ID, UserName: u.Name, Status: statusActive, Engine: u.Engine, MinimumEngineVersion: minimumVersion(s, u.ID), AccessString: u.Access, UserGroupIds: []string{}, ARN: s.ARN("user", u.ID),
 		Authentication: &api.Authentication{Type: noPassword, PasswordCount: new(len(u.Passwords))}}
-	if len(u.Passwords) > 0 {
+	if u.IAM() {
+		out.Authentication = &api.Authentication{Type: iamType}
+	} else if len(u.Passwords) > 0 {
 		out.Authentication.Type = passwordsNeeded
 	}
 	for _, g := range s.UserGroups().All() {
@@ -171,7 +179,8 @@ func modifyUser(_ context.Context, s *state.State, in *api.ModifyUserInput) (_ *
 		}
 		return nil, userNotFound(id)
 	}
-	return renderUser(s, u), nil
+	out := renderUser(s, u)
+	return out, checkCachesOf(s, out.UserGroupIds...)
 }
 
 func deleteUser(_ context.Context, s *state.State, in *api.DeleteUserInput) (_ *api.DeleteUserOutput, err error) {

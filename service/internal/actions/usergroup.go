@@ -71,7 +71,7 @@ func modifyUserGroup(_ context.Context, s *state.State, in *api.ModifyUserGroupI
 	if g == nil {
 		return nil, userGroupNotFound(id)
 	}
-	return renderUserGroup(s, g), nil
+	return renderUserGroup(s, g), checkCachesOf(s, id)
 }
 
 func deleteUserGroup(_ context.Context, s *state.State, in *api.DeleteUserGroupInput) (_ *api.DeleteUserGroupOutput, err error) {
@@ -106,7 +106,7 @@ func describeUserGroups(_ context.Context, s *state.State, in *api.DescribeUserG
 }
 
 func renderUserGroup(s *state.State, g *records.UserGroup) *api.UserGroup {
-	out := &api.UserGroup{UserGroupId: g.ID, Status: statusActive, Engine: g.Engine, UserIds: g.Users, MinimumEngineVersion: aclSince, ReplicationGroups: []string{}, PendingChanges: &api.UserGroupPendingChanges{},
+	out := &api.UserGroup{UserGroupId: g.ID, Status: statusActive, Engine: g.Engine, UserIds: g.Users, MinimumEngineVersion: minimumVersion(s, g.Users...), ReplicationGroups: []string{}, PendingChanges: &api.UserGroupPendingChanges{},
 		ARN: s.ARN("usergroup", g.ID)}
 	for _, c := range s.Groups().All() {
 		if slices.Contains(c.Users, g.ID) {

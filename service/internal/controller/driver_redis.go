@@ -149,5 +149,5 @@ func renderACL(s *state.State, c *records.Cache) string {
 		lines = append(lines, "user default on"+password+" ~* &* +@all"+rbac.RestrictedRules())
 	}
 	slices.Sort(lines)
-	return strings.Join(lines, "\n") + "\n"
+	return strings.Join(append(lines, grantAnnotations(s, c)...), "\n") + "\n"
 }

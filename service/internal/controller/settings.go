@@ -127,18 +127,19 @@ func (m *member) readSettings() {
 	settings, _ := m.machine.Read(m.id, datadir.SettingsFile)
 	users, _ := m.machine.Read(m.id, datadir.UsersFile)
 	cert, _ := m.machine.Read(m.id, ca.CertFile)
-	m.settings, m.users, m.cert = string(settings), string(users), ca.FirstCertificate(cert)
+	m.settings, m.users, m.cert = string(settings), adoptedUsers(string(users)), ca.FirstCertificate(cert)
 }
 
 // configRevision identifies the records from which settings were rendered.
 type configRevision struct {
 	record        *records.Cache
 	configVersion int // see View.ConfigVersion
+	grants        grantsRevision
 }
 
 // syncSettings delivers changed settings and users to the servers, and reports whether all have loaded them.
 func (ctl *controller) syncSettings(c *records.Cache) (done bool) {
-	now := configRevision{c, ctl.s.ConfigVersion()}
+	now := configRevision{c, ctl.s.ConfigVersion(), currentGrants(ctl.s)}
 	if ctl.applied == now && !ctl.expiring() {
 		return true
 	}

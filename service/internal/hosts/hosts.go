@@ -311,7 +311,7 @@ func (h *Hosts) endTerm() {
 }
 
 func (h *Hosts) describe() records.Host {
-	return records.Host{Address: h.at.Address, Zone: h.at.Zone, Memory: h.o.Memory, Dir: h.o.Dir,
+	return records.Host{Address: h.at.Address, Zone: h.at.Zone, Memory: h.o.Memory, Dir: h.o.Dir, Grants: h.local.Access.Current().Summary,
 		Advertise: h.o.Advertise, Domain: h.o.Domain, IssueCertificate: h.o.IssueCertificate, PeerAddress: h.peerAddress(), Serverless: true}
 }
 

@@ -34,13 +34,13 @@ func (h *Hosts) leasePath() string { return filepath.Join(h.o.Dir, datadir.Lease
 // renew sends heartbeats to the leader and writes the lease file. newID means that an unexpired lease was granted to
 // this host under another ID.
 func (h *Hosts) renew(newID bool) {
-	self := heartbeat{h.member.ID(), h.describe()}
 	t := time.NewTicker(heartbeatPeriod)
 	defer t.Stop()
 	was := false
 	met := sync.OnceFunc(func() { close(h.leased) })
 	for {
-		requested := lease.Now()
+		h.local.Access.Refresh()
+		self, requested := heartbeat{h.member.ID(), h.describe()}, lease.Now()
 		primaries, err := h.requestLease(&self)
 		if err == nil && (newID || lease.Read(h.leasePath()) == 0) {
 			err = h.fenceDeposed(primaries)

@@ -19,6 +19,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/cachesrv/cachesrv/engine/sockets"
+	"github.com/cachesrv/cachesrv/service/internal/access"
 	"github.com/cachesrv/cachesrv/service/internal/datadir"
 	"github.com/cachesrv/cachesrv/service/metrics"
 	"github.com/cachesrv/cachesrv/service/process"
@@ -30,13 +31,14 @@ type Local struct {
 	Program string
 	log     hclog.Logger
 	Sockets endpoints
+	Access  *access.File // this host's access keys
 
 	olderLogged atomic.Int64 // the modification time of the last binary that was logged as older
 }
 
 // NewLocal returns this host. dir is the service's directory, and program the binary that nodes run.
 func NewLocal(dir, program string, log hclog.Logger) *Local {
-	return &Local{dir: dir, Program: program, log: log, Sockets: endpoints{log: log, open: map[string]*os.File{}, refused: map[string]bool{}}}
+	return &Local{dir: dir, Program: program, log: log, Access: access.Open(dir, log), Sockets: endpoints{log: log, open: map[string]*os.File{}, refused: map[string]bool{}}}
 }
 
 func (h *Local) NodeDir(node string) string { return filepath.Join(h.dir, "nodes", node) }

@@ -31,6 +31,16 @@ type User struct {
 	Tags             map[string]string `json:",omitempty"`
 }
 
+// IAMPassword is the only element of an IAM user's Passwords. It is the hash of no known password, so to a service or
+// a node of an earlier release this is a user who cannot log in, rather than one who needs no password.
+const IAMPassword = "0000000000000000000000000000000000000000000000000000000000000000"
+
+// IAM reports whether the user logs in with tokens that are signed with access keys.
+func (u *User) IAM() bool { return len(u.Passwords) == 1 && u.Passwords[0] == IAMPassword }
+
+// Revocation marks a grant of an access key that one host has removed from its file, while another may still have it.
+type Revocation struct{ Time time.Time }
+
 func (u *User) SetTags(tags map[string]string) { u.Tags = tags }
 
 type UserGroup struct {
@@ -52,6 +62,7 @@ type Host struct {
 	Zone    string
 	Memory  int64  // available for caches; 0 if unknown
 	Dir     string // the service's directory there
+	Grants  string `json:",omitempty"` // of its access keys; see access.Version.Summary
 
 	// Its flags; see service.Options.
 	Advertise        string `json:",omitempty"`

@@ -30,10 +30,11 @@ const (
 	tableReservations = "reservations"
 	TableHosts        = "machines"
 	TableFiles        = "files"
+	tableRevocations  = "revocations"
 )
 
 // configTables are the tables, apart from the caches, that node settings are rendered from.
-var configTables = []string{tableParameters, TableSubnetGroups, TableNetworks, tableUsers, tableUserGroups}
+var configTables = []string{tableParameters, TableSubnetGroups, TableNetworks, tableUsers, tableUserGroups, tableRevocations}
 
 // tables is one version of all records. It is immutable, and so are its maps and records.
 type tables struct {
@@ -57,6 +58,7 @@ type tables struct {
 	identities      map[string]*Identity
 	hosts           map[string]*Host
 	files           map[string]*string
+	revocations     map[string]*Revocation
 
 	configVersion int
 }
@@ -84,6 +86,7 @@ func loadTables(from Backend, multiHost bool) (*tables, error) {
 	if multiHost {
 		err = loadTable(from, TableHosts, &t.hosts, err)
 		err = loadTable(from, TableFiles, &t.files, err)
+		err = loadTable(from, tableRevocations, &t.revocations, err)
 	}
 	for _, caches := range []map[string]*Cache{t.groups, t.clusters} {
 		for _, c := range caches {
@@ -196,6 +199,11 @@ func (v View) Hosts() Table[Host] {
 // Files holds the content of the keys and certificates that every host needs, by path in the service's directory.
 func (v View) Files() Table[string] {
 	return newTable(v, TableFiles, func(t *tables) *map[string]*string { return &t.files })
+}
+
+// Revocations are by the fingerprint of the grant. The table is empty in a single-host service.
+func (v View) Revocations() Table[Revocation] {
+	return newTable(v, tableRevocations, func(t *tables) *map[string]*Revocation { return &t.revocations })
 }
 
 // TableOf returns Groups or Clusters.

@@ -5,6 +5,7 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -59,14 +60,24 @@ func (s *State) registerSelf() error {
 }
 
 // RecordHost stores the description of a host if it has changed.
-func (s *State) RecordHost(id string, what records.Host) error {
+func (s *State) RecordHost(id string, what records.Host) (err error) {
 	if old := s.Hosts().Rows[id]; old != nil && *old == what {
 		return nil
 	}
+	s = s.Begin()
+	defer s.End(&err)
+	old := *cmp.Or(s.Hosts().Rows[id], &records.Host{})
 	if err := s.Hosts().Put(id, &what); err != nil {
 		return err
 	}
-	s.Log.Info("a host joined the service", "address", what.Address, "zone", what.Zone, "memory", Gib(what.Memory))
+	if err := s.recordRevocations(old.Grants, what.Grants); err != nil {
+		return err
+	}
+	if old.Grants = what.Grants; old != what {
+		s.AfterCommit(func() {
+			s.Log.Info("a host joined the service", "address", what.Address, "zone", what.Zone, "memory", Gib(what.Memory))
+		})
+	}
 	return nil
 }
 
