@@ -19,14 +19,14 @@ import (
 )
 
 const (
-	pingMethod     Method[struct{}, struct{}]     = "peers.ping"
-	announceMethod Method[announcement, struct{}] = "peers.announce"
+	pingMethod     Method[struct{}, struct{}]         = "peers.ping"
+	announceMethod Method[announcement, announcement] = "peers.announce"
 
 	announceRetry = 5 * time.Second
 	maxAddresses  = 256
 )
 
-// announcement has the current addresses of the caller.
+// announcement has the current addresses of its sender.
 type announcement struct{ Addresses []string }
 
 // SplitAddress returns the parts of a host:port whose port is a number other than 0.
@@ -80,26 +80,31 @@ func (m *Mesh) Ping(ctx context.Context, region string) (roundTrip time.Duration
 	return roundTrip, nil
 }
 
-// announce sends the addresses of this service to all regions whenever they change, so that hosts can be added and
-// replaced without pairing again. It returns when the mesh stops.
+// announce exchanges addresses with a region when it is paired, and when those of this service change, so that hosts can
+// be added and replaced without pairing again. It returns when the mesh stops.
 func (m *Mesh) announce() {
-	sent := map[string][]string{} // by fingerprint
+	type exchange struct {
+		with *records.Region
+		sent []string
+	}
+	last := map[string]exchange{}
 	for m.ctx.Err() == nil {
 		changed, addresses := m.Records.Changed(), m.Addresses()
+		var retry <-chan time.Time
 		m.Prepare()
-		for _, r := range m.Records.Regions().Rows {
-			if len(addresses) == 0 || slices.Equal(sent[r.Fingerprint], addresses) {
+		for name, r := range m.Records.Regions().Rows {
+			if last[name].with == r && slices.Equal(last[name].sent, addresses) {
 				continue
 			}
-			if _, err := announceMethod.Call(m.ctx, m, r.Name, &announcement{addresses}); err == nil {
-				sent[r.Fingerprint] = addresses
-			} else {
-				changed = nil // commits may be much more frequent than retries should be
+			theirs, err := announceMethod.Call(m.ctx, m, name, &announcement{addresses})
+			if err == nil {
+				_, err = m.storeAddresses(m.ctx, name, theirs)
 			}
-		}
-		var retry <-chan time.Time
-		if changed == nil {
-			retry = time.After(announceRetry)
+			if err == nil {
+				last[name] = exchange{r, addresses}
+			} else {
+				changed, retry = nil, time.After(announceRetry) // commits may be much more frequent than retries should be
+			}
 		}
 		select {
 		case <-changed:
@@ -109,17 +114,17 @@ func (m *Mesh) announce() {
 	}
 }
 
-func (m *Mesh) storeAddresses(_ context.Context, from string, in *announcement) (_ *struct{}, err error) {
-	if err := CheckAddresses(in.Addresses); err != nil {
-		return nil, err
-	}
+// storeAddresses records the addresses of a region, and returns those of this service.
+func (m *Mesh) storeAddresses(_ context.Context, from string, in *announcement) (_ *announcement, err error) {
 	v := m.Records.Begin()
 	defer v.End(&err)
-	if r := v.Regions().Rows[from]; r != nil && !r.FixedAddresses && !slices.Equal(r.Addresses, in.Addresses) {
+	r := v.Regions().Rows[from]
+	// A service that was started without its listener has no addresses, and may get the former ones back.
+	if r != nil && !r.FixedAddresses && CheckAddresses(in.Addresses) == nil && !slices.Equal(r.Addresses, in.Addresses) {
 		_, err = v.Regions().Change(from, func(r *records.Region) error {
 			r.Addresses = in.Addresses
 			return nil
 		})
 	}
-	return &struct{}{}, err
+	return &announcement{m.Addresses()}, err
 }

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"runtime/debug"
@@ -83,6 +84,9 @@ func (m *Mesh) Call(ctx context.Context, region, method string, request []byte) 
 }
 
 func unreachable(region string, cause error) error {
+	if alert := (*net.OpError)(nil); errors.As(cause, &alert) && alert.Op == "remote error" {
+		cause = fmt.Errorf("it is not paired with this service, or has another name (%w)", alert.Err)
+	}
 	return fmt.Errorf("%s: %w: %w", region, ErrUnreachable, cause)
 }
 

@@ -138,7 +138,7 @@ func TestCancelingACallCancelsItsHandler(t *testing.T) {
 func TestDialSkipsLostHosts(t *testing.T) {
 	us, eu := pairedRegions(t)
 	us.trust(t, eu, silentAddress(t), us.Address, eu.Address)
-	conn, err := us.dial(t.Context(), "tcp", eu.Fingerprint()+":443")
+	conn, err := us.dial(t.Context(), "tcp", eu.Fingerprint()+".0:443")
 	check(t, err)
 	conn.Close()
 	if order := us.dialOrder(us.Records.Regions().Rows[eu.Region]); order[0] != eu.Address || len(order) != 3 {
@@ -149,14 +149,26 @@ func TestDialSkipsLostHosts(t *testing.T) {
 func TestRegionsAnnounceTheirHosts(t *testing.T) {
 	us, eu := pairedRegions(t)
 	added := silentAddress(t)
+	known := func() bool { return slices.Contains(us.Records.Regions().Rows[eu.Region].Addresses, added) }
 	check(t, eu.Records.Hosts().Put("2", &records.Host{PeerAddress: added}))
-	us.await(t, func() bool { return slices.Contains(us.Records.Regions().Rows[eu.Region].Addresses, added) })
+	us.await(t, known)
+	change(t, us.Records.Regions(), eu.Region, func(r *records.Region) { r.Addresses = []string{eu.Address} })
+	us.await(t, known)
 
 	us.trust(t, eu, eu.Address)
 	_, err := announceMethod.Call(t.Context(), eu, us.Region, &announcement{[]string{added}})
+	if check(t, err); known() {
+		t.Error("fixed addresses were replaced")
+	}
+}
+
+func TestFixedAddressesApplyAtOnce(t *testing.T) {
+	us, eu := pairedRegions(t)
+	_, err := us.Ping(t.Context(), eu.Region)
 	check(t, err)
-	if got := us.Records.Regions().Rows[eu.Region].Addresses; !slices.Equal(got, []string{eu.Address}) {
-		t.Errorf("fixed addresses became %v", got)
+	us.trust(t, eu, us.Address)
+	if _, err := us.Ping(t.Context(), eu.Region); err == nil || !strings.Contains(err.Error(), "not the paired one") {
+		t.Errorf("with a wrong address: %v", err)
 	}
 }
 

@@ -9,8 +9,10 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"net"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine"
@@ -20,12 +22,19 @@ import (
 // dialStagger is how long one address gets before the next is tried too.
 const dialStagger = 300 * time.Millisecond
 
-// urlOf names a region by its fingerprint, so that a pooled connection is never used for another key.
-func urlOf(r *records.Region, path string) string { return "https://" + r.Fingerprint + path }
+// urlOf names a region by its fingerprint and by the addresses that the operator has fixed, so that an established
+// connection is not used after either has changed.
+func urlOf(r *records.Region, path string) string {
+	var fixed uint32
+	if r.FixedAddresses {
+		fixed = crc32.ChecksumIEEE([]byte(strings.Join(r.Addresses, " ")))
+	}
+	return fmt.Sprintf("https://%s.%x%s", r.Fingerprint, fixed, path)
+}
 
 // dial connects to the region in a host:port from urlOf. A completed handshake proves that its leader was reached.
 func (m *Mesh) dial(ctx context.Context, _, host string) (net.Conn, error) {
-	key, _, _ := net.SplitHostPort(host)
+	key, _, _ := strings.Cut(host, ".")
 	to := m.regionWithKey(key)
 	if to == nil {
 		return nil, ErrNotPaired
