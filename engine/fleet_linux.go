@@ -43,6 +43,10 @@ func newFleet(s *Server) (*fleet, error) {
 	if err != nil {
 		return nil, err
 	}
+	if f.monitor.alarm, err = newAlarm(); err != nil {
+		first.release()
+		return nil, err
+	}
 	// Each loop keeps a processor of the scheduler's, and the rest of the program needs one too. Where they have to share one, as by default on a single CPU, a loop
 	// would give it up for every wait, and the scheduler's watchdog takes 5 % of the time to see to that.
 	others := 1
@@ -63,6 +67,7 @@ func (f *fleet) start(listeners []*listener) error {
 		f.add(l)
 	}
 	Go("loop monitor", f.srv.log, f.monitor.run)
+	Go("loop alarm", f.srv.log, f.monitor.forwardAlarms)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.spare().assign <- f.first
@@ -205,6 +210,7 @@ func (f *fleet) conclude() {
 
 // giveBack ends what newFleet took.
 func (f *fleet) giveBack() {
+	f.monitor.alarm.close()
 	if f.reserve >= 0 {
 		closeSocket(f.reserve)
 		f.reserve = -1

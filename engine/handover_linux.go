@@ -17,6 +17,8 @@ type monitor struct {
 	fleet *fleet
 	armed atomic.Bool
 	bell  chan struct{}
+	late  chan struct{} // like bell, but the work began a tick ago
+	alarm alarm         // set by a quiet loop
 	quit  chan struct{}
 	seen  map[*loop]sight
 	loads balancer
@@ -31,6 +33,7 @@ type sight struct {
 func (m *monitor) init(f *fleet) {
 	m.fleet = f
 	m.bell = make(chan struct{}, 1)
+	m.late = make(chan struct{}, 1)
 	m.quit = make(chan struct{})
 	m.seen = map[*loop]sight{}
 	m.loads.fleet = f
@@ -46,12 +49,27 @@ func (m *monitor) arm() {
 	}
 }
 
+// forwardAlarms wakes the monitor when a quiet loop has worked for a tick. It ends when the alarm is closed.
+func (m *monitor) forwardAlarms() {
+	for m.alarm.wait() {
+		if m.armed.CompareAndSwap(false, true) {
+			select {
+			case m.late <- struct{}{}:
+			default:
+			}
+		}
+	}
+}
+
+// tick is the time between two checks of the loops.
+func (m *monitor) tick() time.Duration { return m.fleet.srv.opts.HandOver / 2 }
+
 // stop ends run; called once.
 func (m *monitor) stop() { close(m.quit) }
 
 // run is the monitor's goroutine, owned by the fleet, ended by stop.
 func (m *monitor) run() {
-	tick := time.NewTicker(m.fleet.srv.opts.HandOver / 2)
+	tick := time.NewTicker(m.tick())
 	defer tick.Stop()
 	for {
 		tick.Stop()
@@ -59,8 +77,10 @@ func (m *monitor) run() {
 		case <-m.quit:
 			return
 		case <-m.bell:
+		case <-m.late:
+			m.lookAround()
 		}
-		tick.Reset(m.fleet.srv.opts.HandOver / 2)
+		tick.Reset(m.tick())
 		if !m.watch(tick.C) {
 			return
 		}

@@ -52,6 +52,8 @@ type loop struct {
 	current  *Conn   // whose turn it is; read by the monitor after taking over
 	nobody   Conn    // whose turn it is while the gate settles; dead from the beginning
 
+	quietState quietState
+
 	lookAtHeld func(*thread) // askForHeld, made once
 
 	listeners []*listener // open addresses, on the first loop only

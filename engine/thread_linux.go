@@ -135,14 +135,23 @@ func (l *loop) poll() {
 			ms = 0
 		}
 	}
+	if ms != 0 && l.quiet() {
+		l.pollQuietly(ms)
+	} else {
+		l.pollBusily(ms)
+	}
+	l.asleep.Store(awake)
+	l.watchWork()
+}
+
+// pollBusily waits up to ms milliseconds, or without limit for -1, and expects the next request soon.
+func (l *loop) pollBusily(ms int) {
 	if nap := min(uint(ms), shortNap); ms == 0 || l.fleet.roomy.Load() {
 		l.harvest(pollNow(l.epfd, l.events[:], int(nap)))
 	}
 	if l.n == 0 && ms != 0 && !l.hasMail.Load() {
 		l.harvest(pollWait(l.epfd, l.events[:], ms))
 	}
-	l.asleep.Store(awake)
-	l.fleet.monitor.arm()
 }
 
 // pause lets the clients of a busy loop come back before it looks for them. Work from other threads ends it.
