@@ -62,6 +62,7 @@ func persistRows() []Row {
 		works("repl-backlog-ttl", Int(0, i64), "3600", "Seconds for which the replication backlog is kept while no replica is connected; 0: indefinitely."),
 		works("repl-timeout", Int(1, i32), "60", "Seconds of inactivity after which a replication link is closed. Also applies when a replica stops reading.").both(),
 		works("repl-ping-replica-period", Int(1, i32), "10", "Seconds between PINGs to replicas.").with("repl-ping-slave-period"),
+		works("repl-idle-ack-period", Int(1, 3600), "1", "Seconds between a replica's acknowledgements while it has nothing new to acknowledge, at most half of `repl-timeout`. Set on both servers, a longer period lowers their idle CPU use. It raises `lag` in `INFO`, so keep it below `min-replicas-max-lag` if that is in use."),
 		moot("repl-disable-tcp-nodelay", Bool(), "no", "Send fewer, larger packets to replicas at the cost of latency. This server batches the changes of each event loop iteration."),
 		works("repl-diskless-sync", Bool(), "yes", "Stream full syncs without writing them to a file first."),
 		works("repl-diskless-sync-delay", Int(0, i32), "5", "Seconds that a full sync waits for more replicas, so that they can share one transfer."),

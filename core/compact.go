@@ -5,11 +5,10 @@ package core
 import (
 	"sync"
 	"sync/atomic"
-	"time"
 )
 
 const (
-	compactEvery = time.Second
+	decayTicks   = 12      // ticks after the last change of the arena until Decay has returned all unused pages
 	compactShare = 32      // compaction begins when this part of the mapped pages could go back, …
 	compactMin   = 2 << 20 // … and at least so many bytes
 	sparePercent = 2       // a size class is compacted when it has so many percent more spans than it needs
@@ -18,9 +17,10 @@ const (
 
 // compactLoop is the compactor's life: it looks once a second, which costs some µs, and works when there is something to gain.
 func (s *Store) compactLoop() {
-	tick := time.NewTicker(compactEvery)
+	tick := s.NewTicker()
 	defer tick.Stop()
-	for {
+	var active, mapped int64
+	for next, unchanged := tick.Next(0), 0; ; {
 		select {
 		case <-s.stop:
 			return
@@ -30,7 +30,7 @@ func (s *Store) compactLoop() {
 		case <-s.crowding.wake:
 			s.compactCrowded()
 			continue
-		case <-tick.C:
+		case <-next:
 		}
 		s.followActive()
 		s.notePeak(s.used())
@@ -38,11 +38,22 @@ func (s *Store) compactLoop() {
 			s.compact(sparePercent)
 		}
 		s.mem.Decay()
+		if unchanged++; active != s.mem.Active() || mapped != s.mem.Mapped() {
+			active, mapped, unchanged = s.mem.Active(), s.mem.Mapped(), 0
+		}
+		if unchanged < decayTicks {
+			next = tick.Next(0)
+		} else {
+			next = tick.Next(IdleTick)
+		}
 	}
 }
 
 // SetCompaction says whether the compactor works by itself.
-func (s *Store) SetCompaction(on bool) { s.noCompact.Store(!on) }
+func (s *Store) SetCompaction(on bool) {
+	s.noCompact.Store(!on)
+	s.Wake()
+}
 
 // CompactSoon asks the compactor to work now, whether or not it is worth it.
 func (s *Store) CompactSoon() {

@@ -75,6 +75,7 @@ type Store struct {
 	holds      holds
 	waiters    waiters
 	sweeper    sweeper
+	activity   activity
 	spawn      func(name string, f func())
 	stop       chan struct{}
 	hurry      atomic.Bool // what is being freed is freed to the end, whatever stop says

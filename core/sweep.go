@@ -88,6 +88,7 @@ func (s *Store) sweep() {
 		case <-timer.C:
 		}
 		if now := s.now(); s.sweeps() && s.sweeper.due.Load() <= now {
+			s.Wake()
 			s.sweepAll(now)
 		}
 	}

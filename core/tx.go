@@ -108,6 +108,7 @@ func (t *Tx) Exclusive(f func()) {
 		return
 	}
 	t.Leave()
+	t.s.Wake()
 	t.s.waiters.begin()
 	t.s.gate.Lock()
 	t.alone, t.s.alone = true, t
@@ -193,6 +194,7 @@ func (t *Tx) RecordedAt(at int64) {
 // Lock1 locks the shard of one key.
 func (t *Tx) Lock1(k Key) {
 	t.mustBeFree()
+	t.s.Wake()
 	i := int(k.Hash >> t.s.shift)
 	sh := &t.s.shards[i]
 	sh.lock()
@@ -206,6 +208,9 @@ func (t *Tx) Lock(keys []Key) {
 		return
 	}
 	t.mustBeFree()
+	if len(keys) > 0 {
+		t.s.Wake()
+	}
 	t.collect(keys)
 	for _, i := range t.held {
 		t.s.shards[i].lock()
@@ -248,6 +253,7 @@ func (t *Tx) collectMany(keys []Key) {
 // LockAll locks every shard.
 func (t *Tx) LockAll() {
 	t.mustBeFree()
+	t.s.Wake()
 	for i := range t.s.shards {
 		t.s.shards[i].lock()
 	}

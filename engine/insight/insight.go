@@ -60,18 +60,18 @@ func (in *Insight) Close() {
 
 func (in *Insight) run() {
 	tx := in.store.NewTx()
-	timer := time.NewTimer(every)
-	defer timer.Stop()
-	for {
+	tick := in.store.NewTicker()
+	defer tick.Stop()
+	for next := tick.Next(0); ; {
 		select {
 		case <-in.stop:
 			return
-		case <-timer.C:
+		case <-next:
 		}
 		if in.work(tx, time.Now()) {
-			timer.Reset(pause)
+			next = time.After(pause)
 		} else {
-			timer.Reset(every)
+			next = tick.Next(core.IdleTick)
 		}
 	}
 }
@@ -83,7 +83,7 @@ func (in *Insight) work(tx *core.Tx, now time.Time) (more bool) {
 	if in.closed {
 		return false
 	}
-	if now.Sub(in.collected) >= every {
+	if now.Sub(in.collected) >= every-pause { // a tick may be less late than the one before
 		in.collect(now)
 	}
 	if in.now == nil && !in.due(now) {

@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // residentBytes is the memory that the process really has, 0 where that cannot be asked.
@@ -39,7 +40,7 @@ func systemBytes() int64 {
 }
 
 // systemName is the operating system with its release.
-func systemName() string {
+var systemName = sync.OnceValue(func() string {
 	name := upper(runtime.GOOS[:1]) + runtime.GOOS[1:]
 	if b, err := os.ReadFile("/proc/sys/kernel/osrelease"); err == nil {
 		name += " " + strings.TrimSpace(string(b))
@@ -49,4 +50,4 @@ func systemName() string {
 		arch = "x86_64"
 	}
 	return name + " " + arch
-}
+})

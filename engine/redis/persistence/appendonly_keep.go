@@ -6,31 +6,46 @@ import (
 	"errors"
 	"time"
 
+	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/redis/aof"
 )
 
-// logTick is how often the log's size is looked at; rewriteRetry is how long a rewrite that the server itself wanted is not tried again after it failed.
-const (
-	logTick      = time.Second
-	rewriteRetry = 5 * time.Second
-)
+// rewriteRetry is how long a rewrite that the server itself wanted is not tried again after it failed.
+const rewriteRetry = 5 * time.Second
 
 // keep runs until the engine ends.
 func (a *appendOnly) keep() {
-	tick := time.NewTicker(logTick)
+	tick := a.e.store.NewTicker()
 	defer tick.Stop()
+	for _, name := range []string{"auto-aof-rewrite-percentage", "auto-aof-rewrite-min-size"} {
+		a.e.settings.OnChange(name, func(string) { a.e.store.Wake() })
+	}
 	a.ring()
 	for {
-		ticked := false
+		ticked, limit := false, core.IdleTick
+		if a.hasWork() {
+			limit = 0
+		}
 		select {
 		case <-a.e.background.stop:
 			return
 		case <-a.wake:
-		case <-tick.C:
+		case <-tick.Next(limit):
 			ticked = true
 		}
 		a.look(ticked)
 	}
+}
+
+// hasWork reports whether look has something to retry or to finish, even if no client writes.
+func (a *appendOnly) hasWork() bool {
+	l := a.log.Load()
+	if a.e.settings.Bool("appendonly") != (l != nil) || l != nil && (l.Anew() || !l.Good()) {
+		return true
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.scheduled || a.failures > 0 || a.manifest != nil && len(a.manifest.History) > 0
 }
 
 // look does what is due. Old files are removed at a tick only: every job that ends wakes keep, and one that could not remove them would begin anew at once.

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/config"
+	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/vfs"
 	"github.com/cachesrv/cachesrv/engine"
 )
@@ -48,7 +49,7 @@ type saves struct {
 // saveRetry is how long a save rule waits after a failure.
 const saveRetry = 5 * time.Second
 
-// saveTick is how often the rules are looked at, while there are any.
+// saveTick is how often the rules are looked at while the dataset changes, or one is about to apply.
 const saveTick = 200 * time.Millisecond
 
 func (s *saves) init(e *Engine) {
@@ -341,12 +342,16 @@ func (e *Engine) saveFailed(failed bool) {
 // keepSaving begins snapshots when a rule says so, and those that were scheduled, until the engine closes.
 func (e *Engine) keepSaving() {
 	s := &e.saves
-	tick := time.NewTicker(saveTick)
+	tick := e.store.NewTicker()
 	defer tick.Stop()
-	for {
+	for seen := int64(0); ; {
 		var next <-chan time.Time
-		if s.rules.Text() != "" {
-			next = tick.C
+		switch unsaved := e.Unsaved(); {
+		case s.rules.Text() == "":
+		case unsaved != seen || e.saveDue(time.Now().Add(core.IdleTick+time.Second)) != "":
+			seen, next = unsaved, time.After(core.UntilTick(saveTick))
+		default: // no rule can apply before a write, which wakes the ticker
+			next = tick.Next(core.IdleTick)
 		}
 		select {
 		case <-e.background.stop:

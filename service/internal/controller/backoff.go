@@ -7,6 +7,7 @@ package controller
 import (
 	"time"
 
+	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
 
@@ -47,7 +48,7 @@ func (p *pacer) next(c *records.Cache, result Result, err error) time.Duration {
 	}
 	if result == Settled && err == nil {
 		p.busySince = time.Time{}
-		return resyncPeriod
+		return resyncPeriod - time.Second + core.UntilTick(time.Second) // settled caches share wake-ups of the service
 	}
 	if p.busySince.IsZero() {
 		p.busySince = time.Now()

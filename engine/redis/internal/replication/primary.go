@@ -82,6 +82,9 @@ func (r *Primary) init(mgr *Manager) {
 	for _, name := range []string{"min-replicas-to-write", "min-replicas-max-lag"} {
 		mgr.settings.OnChange(name, func(string) { r.countGood() })
 	}
+	for _, name := range []string{"min-replicas-to-write", "min-replicas-max-lag", "repl-timeout", "repl-ping-replica-period", "repl-idle-ack-period"} {
+		mgr.settings.OnChange(name, func(string) { mgr.store.Wake() }) // idleLimit depends on them
+	}
 	r.countGood()
 }
 
@@ -137,9 +140,9 @@ func (r *Primary) stopIfIdle() (ended bool) {
 
 // run performs replica maintenance until stopIfIdle or a shutdown ends it.
 func (r *Primary) run() {
-	tick := time.NewTicker(replicaTick)
+	tick := r.mgr.store.NewTicker()
 	defer tick.Stop()
-	for {
+	for next := tick.Next(0); ; {
 		select {
 		case <-r.mgr.data.Stopping():
 			r.dropRetained()
@@ -147,13 +150,31 @@ func (r *Primary) run() {
 		case <-r.joined:
 			r.saveList()
 			continue
-		case <-tick.C:
+		case <-next:
 		}
 		r.tick()
 		if r.stopIfIdle() {
 			return
 		}
+		next = tick.Next(r.idleLimit())
 	}
+}
+
+// idleLimit returns how long an idle primary can go without tick: until the next PING or timeout. It is 0 unless
+// repl-idle-ack-period is set, since a primary that is woken by an ACK every second would gain little.
+func (r *Primary) idleLimit() time.Duration {
+	links := r.links()
+	if r.mgr.idleAckPeriod() <= replicaTick || r.minReplicas() > 0 || len(links) == 0 {
+		return 0
+	}
+	limit := time.Duration(r.mgr.settings.Int("repl-ping-replica-period"))*time.Second + replicaTick/2 - time.Since(r.pinged)
+	for _, l := range links {
+		if l.Phase.Load() != PhaseOnline {
+			return 0
+		}
+		limit = min(limit, time.Duration(r.mgr.settings.Int("repl-timeout"))*time.Second-time.Since(l.silentSince))
+	}
+	return limit
 }
 
 // tick performs the maintenance that runs every second.
@@ -193,6 +214,7 @@ func (r *Primary) Add(l *ReplicaLink) bool {
 	defer l.use.Unlock()
 	if !l.ended {
 		r.List = append(r.List, l)
+		r.mgr.store.Wake()
 	}
 	return !l.ended
 }

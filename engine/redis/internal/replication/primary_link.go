@@ -38,6 +38,7 @@ type ReplicaLink struct {
 	ackCount    atomic.Int64 // number of ACKs
 	bytesIn     int64        // bytes received as of the last checkTimeout
 	silentSince time.Time    // when bytesIn last changed
+	checked     time.Time    // when bytesIn was last compared
 
 	use    sync.Mutex // held to use the reader and to enter a phase; guards sent and ended
 	Reader atomic.Pointer[changelog.Reader]
@@ -72,7 +73,7 @@ const (
 )
 
 func newReplicaLink(c Request) *ReplicaLink {
-	l := &ReplicaLink{mgr: c.mgr, conn: c.Conn, Handshake: c.handshake, since: time.Now(), silentSince: time.Now()}
+	l := &ReplicaLink{mgr: c.mgr, conn: c.Conn, Handshake: c.handshake, since: time.Now(), silentSince: time.Now(), checked: time.Now()}
 	l.run = l.pump
 	return l
 }
@@ -281,8 +282,13 @@ func (l *ReplicaLink) checkTimeout(timeout time.Duration) {
 		return
 	}
 	if st := l.conn.Stats(); st.BytesIn != l.bytesIn {
-		l.bytesIn, l.silentSince = st.BytesIn, time.Now()
+		silent := time.Duration(0)
+		if since := l.sinceAck(l.mgr.clock()); since < time.Since(l.checked) { // the primary may have skipped ticks
+			silent = max(0, since-replicaTick)
+		}
+		l.bytesIn, l.silentSince = st.BytesIn, time.Now().Add(-silent)
 	}
+	l.checked = time.Now()
 	if l.Phase.Load() == phaseSending {
 		l.silentSince = time.Now() // the sender of the snapshot has its own timeout
 	} else if time.Since(l.silentSince) > timeout {

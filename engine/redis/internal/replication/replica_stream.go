@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/changelog"
 	"github.com/cachesrv/cachesrv/engine/psync"
@@ -31,14 +32,18 @@ func (l *primaryLink) stream(conn *psync.Conn) error {
 		return err
 	}
 	l.enter(stageConnected)
-	done := make(chan struct{})
+	received, done := make(chan struct{}, 1), make(chan struct{})
 	defer close(done)
-	engine.Go("acknowledging to the primary", l.mgr.log, func() { l.acknowledge(conn, done) })
+	engine.Go("acknowledging to the primary", l.mgr.log, func() { l.acknowledge(conn, received, done) })
 	for {
 		n, err := conn.Read(s.Room())
 		if n > 0 {
 			s.Buf = s.Buf[:len(s.Buf)+n]
 			l.read.Add(uint64(n))
+			select {
+			case received <- struct{}{}:
+			default:
+			}
 			if applyErr := s.apply(); applyErr != nil {
 				return applyErr
 			}
@@ -53,18 +58,43 @@ func (l *primaryLink) stream(conn *psync.Conn) error {
 	}
 }
 
-// acknowledge sends the replication offset to the primary every second.
-func (l *primaryLink) acknowledge(conn *psync.Conn, done <-chan struct{}) {
-	tick := time.NewTicker(time.Second)
+// acknowledge sends the replication offset to the primary every second, or every repl-idle-ack-period once everything
+// received has been applied, synced and acknowledged. received signals that more has arrived.
+func (l *primaryLink) acknowledge(conn *psync.Conn, received, done <-chan struct{}) {
+	tick := time.NewTimer(core.UntilTick(time.Second))
 	defer tick.Stop()
-	for err := error(nil); err == nil; err = l.sendAck(conn) {
+	var resume <-chan struct{} // received, while seconds are skipped
+	for {
 		select {
 		case <-tick.C:
+		case <-resume:
+			resume = nil
+			tick.Reset(core.UntilTick(time.Second))
+			continue
 		case <-done:
 			return
 		}
+		select {
+		case <-received: // the ACK below covers it
+		default:
+		}
+		end, file := l.mgr.Changes.End(), l.mgr.data.Log()
+		complete := l.read.Load() == end && (file == nil || file.Synced() >= end)
+		if l.sendAck(conn) != nil {
+			_ = conn.Close()
+			return
+		}
+		wait := core.UntilTick(time.Second)
+		if resume = nil; complete && l.mgr.idleAckPeriod() > time.Second {
+			wait, resume = wait+l.mgr.idleAckPeriod()-time.Second, received
+		}
+		tick.Reset(wait)
 	}
-	_ = conn.Close()
+}
+
+// idleAckPeriod returns repl-idle-ack-period, but no more than half of repl-timeout.
+func (mgr *Manager) idleAckPeriod() time.Duration {
+	return time.Duration(min(mgr.settings.Int("repl-idle-ack-period"), mgr.settings.Int("repl-timeout")/2)) * time.Second
 }
 
 func (l *primaryLink) sendAck(conn *psync.Conn) error {
