@@ -139,6 +139,10 @@ tasks:
         seq "${CACHESRV_SEED:-1}" 500 $((${CACHESRV_SEED:-1} + 19999)) |
         xargs -P "$(nproc)" -I % env CACHESRV_SEED=% CACHESRV_SCHEDULES=500 bin/simulation.test -test.v
 
+  campaign:global:
+    desc: Simulate a crash at every step of each operation of a global datastore, and 2,000 random schedules of requests and faults in three regions
+    cmds: ['CACHESRV_SCHEDULES=2000 go test -count=1 -timeout 30m ./service/internal/global']
+
   campaign:upgrade:
     desc: Rolling upgrades of a group and a cluster from release 6d62e048 under writes, in async and sync mode, followed by a failover
     deps: [build]

@@ -12,6 +12,7 @@
 //   - hosts: Raft membership, leases, and the remote implementation of machine.
 //   - proxy: forwards connections to nodes on other hosts.
 //   - peers: calls and replication tunnels between paired regions.
+//   - global: the coordination of global datastores between regions.
 //   - zone: the DNS server for the names of endpoints.
 //   - audit: the log of changes and their callers.
 //   - backups, monitor: snapshots and restores; metrics and log delivery.

@@ -21,6 +21,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/controller"
 	"github.com/cachesrv/cachesrv/service/internal/datadir"
 	"github.com/cachesrv/cachesrv/service/internal/ec2"
+	"github.com/cachesrv/cachesrv/service/internal/global"
 	"github.com/cachesrv/cachesrv/service/internal/machine"
 	"github.com/cachesrv/cachesrv/service/internal/monitor"
 	"github.com/cachesrv/cachesrv/service/internal/peers"
@@ -122,6 +123,10 @@ func start(o Options, local *machine.Local, fleet state.Fleet) (*Service, error)
 		return nil, err
 	}
 	_ = s.PublishEndpoints() // before the first request; WatchEndpoints retries and logs a failure
+	if err := global.Repair(s); err != nil {
+		s.Close()
+		return nil, err
+	}
 	manager := controller.StartManager(s)
 	s.Start("access keys", manager.WatchAccessKeys)
 	s.Start("endpoints", s.WatchEndpoints)
@@ -132,6 +137,7 @@ func start(o Options, local *machine.Local, fleet state.Fleet) (*Service, error)
 	s.Start("log delivery", func() { monitor.DeliverLogs(s) })
 	s.Start("certificate authority", s.WatchAuthority)
 	s.Start("notifications", s.PublishNotifications)
+	actions.StartGlobal(s)
 	s.Mesh.Prepare() // before the first request
 	s.Start("regions", s.Mesh.Run)
 	return &Service{state: s, manager: manager, audit: &audit.Log{Dir: filepath.Join(o.Dir, datadir.AuditDir, s.HostID()), Fallback: o.Log}}, nil

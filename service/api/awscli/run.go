@@ -101,6 +101,9 @@ func run(ctx context.Context, args []string, s Surroundings) error {
 		if err := client.follow(ctx, c.action, begun, result, s.Err); err != nil {
 			return err
 		}
+		if err := checkFailover(c.action.Name, form, result); err != nil {
+			return err
+		}
 	}
 	return show(s.Out, result)
 }

@@ -29,11 +29,15 @@ type resource struct {
 var resources = []resource{
 	{"CacheCluster", "DescribeCacheClusters", "CacheClusterId", "CacheClusters", "CacheClusterStatus", api.CacheClusterNotFoundFault.Code},
 	{"ReplicationGroup", "DescribeReplicationGroups", "ReplicationGroupId", "ReplicationGroups", "Status", api.ReplicationGroupNotFoundFault.Code},
+	{globalResource, "DescribeGlobalReplicationGroups", "GlobalReplicationGroupId", "GlobalReplicationGroups", "Status", api.GlobalReplicationGroupNotFoundFault.Code},
 	{"Snapshot", "DescribeSnapshots", "SnapshotName", "Snapshots", "SnapshotStatus", api.SnapshotNotFoundFault.Code},
 }
 
 // underway are the transitional states.
 var underway = []string{"creating", "modifying", "snapshotting", "deleting", "rebooting cluster nodes", "restoring", "copying", "exporting"}
+
+// ready are the states that the waiters for availability accept. The second is a global datastore without secondaries.
+var ready = []string{"available", "primary-only"}
 
 // waiter is a subcommand of "wait".
 type waiter struct {
@@ -96,15 +100,15 @@ func (c *client) look(ctx context.Context, w *waiter, form url.Values) (done boo
 	for _, entry := range list {
 		state, _ := entry.(map[string]any)[w.status].(string)
 		states = append(states, state)
-		if final := !slices.Contains(underway, state); final && state != "deleted" && (w.deleted || state != "available") {
+		if final := !slices.Contains(underway, state); final && state != "deleted" && (w.deleted || !slices.Contains(ready, state)) {
 			return false, states, fmt.Errorf("the status is %s", state)
 		}
 	}
-	wanted := "available"
+	wanted := ready
 	if w.deleted {
-		wanted = "deleted"
+		wanted = []string{"deleted"}
 	}
-	other := slices.ContainsFunc(states, func(s string) bool { return s != wanted })
+	other := slices.ContainsFunc(states, func(s string) bool { return !slices.Contains(wanted, s) })
 	return !other && (w.deleted || len(states) > 0), states, nil
 }
 
@@ -140,7 +144,7 @@ func pause(ctx context.Context, round int) bool {
 func (c *client) follow(ctx context.Context, a *api.Action, since time.Time, result *answer, out io.Writer) error {
 	object, _ := result.value.(map[string]any)
 	at := slices.IndexFunc(resources, func(r resource) bool { return object[r.name] != nil })
-	if at < 0 {
+	if at < 0 || a.Name == "DisassociateGlobalReplicationGroup" { // it takes effect at once, and may hide the datastore
 		return nil
 	}
 	w := &waiter{resources[at], strings.HasPrefix(a.Name, "Delete")}
@@ -151,7 +155,10 @@ func (c *client) follow(ctx context.Context, a *api.Action, since time.Time, res
 		return nil
 	}
 	form := url.Values{"Action": {w.action}, "Version": {api.ElastiCache.Version}, w.id: {id}}
-	told := &progressLog{client: c, id: id, since: since, seen: map[string]bool{}, out: out}
+	if w.resource.name == globalResource {
+		form.Set("ShowMemberInfo", "true")
+	}
+	told := &progressLog{global: w.resource.name == globalResource, client: c, id: id, since: since, seen: map[string]bool{}, out: out}
 	told.line(state)
 	for round := 0; ; round++ {
 		done, states, err := c.look(ctx, w, form)
@@ -189,6 +196,7 @@ func (c *client) follow(ctx context.Context, a *api.Action, since time.Time, res
 type progressLog struct {
 	client *client
 	id     string
+	global bool // its events are those of the local member that mention it
 	since  time.Time
 	last   string
 	seen   map[string]bool
@@ -214,7 +222,7 @@ func (s *progressLog) events(ctx context.Context) {
 		event, _ := entry.(map[string]any)
 		source, _ := event["SourceIdentifier"].(string)
 		text := fmt.Sprintf("%s: %v", source, event["Message"])
-		if (source == s.id || strings.HasPrefix(source, s.id+"-")) && !s.seen[text+fmt.Sprint(event["Date"])] {
+		if (source == s.id || strings.HasPrefix(source, s.id+"-") || s.global && strings.Contains(text, " "+s.id)) && !s.seen[text+fmt.Sprint(event["Date"])] {
 			s.seen[text+fmt.Sprint(event["Date"])] = true
 			fmt.Fprintln(s.out, text)
 		}

@@ -37,6 +37,16 @@ func ElastiCache(s *state.State) api.Table {
 		"RebootCacheCluster":                       handle(s, rebootCacheCluster),
 		"DescribeCacheClusters":                    handle(s, describeCacheClusters),
 
+		"CreateGlobalReplicationGroup":               handle(s, createGlobalReplicationGroup),
+		"ModifyGlobalReplicationGroup":               handle(s, modifyGlobalReplicationGroup),
+		"DeleteGlobalReplicationGroup":               handle(s, deleteGlobalReplicationGroup),
+		"DescribeGlobalReplicationGroups":            handle(s, describeGlobalReplicationGroups),
+		"FailoverGlobalReplicationGroup":             handle(s, failoverGlobalReplicationGroup),
+		"DisassociateGlobalReplicationGroup":         handle(s, disassociateGlobalReplicationGroup),
+		"IncreaseNodeGroupsInGlobalReplicationGroup": handle(s, increaseGlobalNodeGroups),
+		"DecreaseNodeGroupsInGlobalReplicationGroup": handle(s, decreaseGlobalNodeGroups),
+		"RebalanceSlotsInGlobalReplicationGroup":     handle(s, rebalanceGlobalSlots),
+
 		"CreateSnapshot":    handle(s, createSnapshot),
 		"CopySnapshot":      handle(s, copySnapshot),
 		"DeleteSnapshot":    handle(s, deleteSnapshot),

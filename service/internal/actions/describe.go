@@ -85,7 +85,7 @@ func renderGroup(s *state.State, c *records.Cache) *api.ReplicationGroup {
 		SnapshotRetentionLimit: new(c.SnapshotRetention), SnapshotWindow: c.SnapshotWindow, AutoMinorVersionUpgrade: c.MinorUpgrades,
 		AuthTokenEnabled: new(c.WantsToken()), AuthTokenLastModifiedDate: c.TokenSet, TransitEncryptionEnabled: new(c.TLS), AtRestEncryptionEnabled: new(c.AtRest), KmsKeyId: c.Key,
 		UserGroupIds: c.Users, DataTiering: dataTiering(c), NetworkType: "ipv4", IpDiscovery: "ipv4", LogDeliveryConfigurations: renderLogDelivery(s, c),
-		PendingModifiedValues: renderGroupPending(c),
+		PendingModifiedValues: renderGroupPending(c), GlobalReplicationGroupInfo: renderMembership(s, c),
 	}
 	if c.TLS {
 		g.TransitEncryptionMode = c.EncryptionMode()

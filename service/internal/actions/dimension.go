@@ -26,6 +26,8 @@ type dimension struct {
 // predefined is a metric that decreases as the dimension's capacity increases.
 type predefined struct{ metric, role string }
 
+const shardsDimension = "elasticache:replication-group:NodeGroups"
+
 var dimensions = []dimension{
 	{
 		name: "elasticache:replication-group:Replicas", kind: "replication-group", unit: "replicas per shard", min: 1, max: MaxReplicas,
@@ -34,7 +36,7 @@ var dimensions = []dimension{
 		resize:  scaleReplicas,
 	},
 	{
-		name: "elasticache:replication-group:NodeGroups", kind: "replication-group", unit: "shards", min: 1, max: maxShards,
+		name: shardsDimension, kind: "replication-group", unit: "shards", min: 1, max: maxShards,
 		metrics: map[string]predefined{
 			"ElastiCachePrimaryEngineCPUUtilization":                  {"EngineCPUUtilization", "Primary"},
 			"ElastiCacheDatabaseMemoryUsagePercentage":                {"DatabaseMemoryUsagePercentage", "Primary"},

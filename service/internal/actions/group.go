@@ -23,7 +23,10 @@ const (
 	describeWait = 5 * time.Second // for an operation in progress: `aws … wait` polls only every 15 s
 )
 
-func createReplicationGroup(_ context.Context, s *state.State, in *api.CreateReplicationGroupInput) (*api.CreateReplicationGroupOutput, error) {
+func createReplicationGroup(ctx context.Context, s *state.State, in *api.CreateReplicationGroupInput) (*api.CreateReplicationGroupOutput, error) {
+	if in.GlobalReplicationGroupId != "" {
+		return createSecondary(ctx, s, in)
+	}
 	return newGroup(s, in, nil)
 }
 
@@ -75,7 +78,6 @@ func groupFromRequest(s *state.State, in *api.CreateReplicationGroupInput) (*rec
 		return nil, nil, err
 	}
 	if err := rejectUnsupported(map[string]bool{
-		"GlobalReplicationGroupId":    in.GlobalReplicationGroupId != "",
 		"ServerlessCacheSnapshotName": in.ServerlessCacheSnapshotName != "",
 		"CacheSecurityGroupNames":     len(in.CacheSecurityGroupNames) > 0,
 		"NetworkType other than ipv4": in.NetworkType != "" && in.NetworkType != "ipv4",
@@ -245,6 +247,9 @@ func deleteReplicationGroup(_ context.Context, s *state.State, in *api.DeleteRep
 	c, err := changeGroup(s, in.ReplicationGroupId, func(c *records.Cache) error {
 		if c.Status == records.StatusDeleting {
 			return api.InvalidReplicationGroupStateFault.New("Replication group %s has status deleting which is not valid for deletion.", c.ID)
+		}
+		if err := checkIndependent(s, c, "disassociate it or delete the datastore first"); err != nil {
+			return err
 		}
 		if !value(in.RetainPrimaryCluster, false) {
 			return markDeleting(s, c, in.FinalSnapshotIdentifier)

@@ -79,6 +79,9 @@ func startMigration(_ context.Context, s *state.State, in *api.StartMigrationInp
 	s = s.Begin()
 	defer s.End(&err)
 	c, err := changeGroup(s, in.ReplicationGroupId, func(c *records.Cache) error {
+		if err := checkIndependent(s, c, "a migration would replace its data in all regions"); err != nil {
+			return err
+		}
 		switch {
 		case c.Migration != nil:
 			return api.ReplicationGroupAlreadyUnderMigrationFault.New("Replication group %s is already migrating data from %s.", c.ID, c.Migration.Host)

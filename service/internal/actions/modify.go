@@ -43,11 +43,11 @@ func modifyReplicationGroup(_ context.Context, s *state.State, in *api.ModifyRep
 		}
 	}
 	var out *api.ReplicationGroup
-	err := plan.run(s, func(s *state.State) error { return modifyGroup(s, &whole, used) }, func(s *state.State) error {
+	err := plan.run(s, func(s *state.State) error { return modifyOwnSettings(s, &whole, used) }, func(s *state.State) error {
 		if emptyGroupModification(&rest) {
 			return nil
 		}
-		return modifyGroup(s, &rest, used)
+		return modifyOwnSettings(s, &rest, used)
 	}, func(s *state.State, c *records.Cache) { out = renderGroup(s, c) })
 	return &api.ModifyReplicationGroupOutput{ReplicationGroup: out}, err
 }

@@ -59,6 +59,9 @@ func renderParameterGroup(s *state.State, g *records.ParameterGroup) *api.CacheP
 // changeParameters applies f to a parameter group. reserves is true if f may change the reserved memory.
 func changeParameters(s *state.State, name string, reserves bool, f func(g *records.ParameterGroup) error) (err error) {
 	name = strings.ToLower(name)
+	if g := globalUsing(s, name); g != nil {
+		return changeGlobalParameters(s, g, f)
+	}
 	var measured map[records.Key]map[string]machine.Usage
 	if reserves {
 		measured = measureUsers(s, name)

@@ -37,6 +37,8 @@ func TestReferenceIsCurrent(t *testing.T) {
 	harness.Page(t, "service-actions.md", reference(t), *update)
 }
 
+const retired = "Not implemented: retired by AWS"
+
 func reference(t *testing.T) string {
 	table, server := ElastiCache((*state.State)(nil)), api.NewServer(nil, api.Options{})
 	answers := map[string][]string{}
@@ -47,17 +49,21 @@ func reference(t *testing.T) string {
 			if _, err := server.Do(t.Context(), "", a.Name, nil); err != nil {
 				answer = "Not implemented"
 			}
-			if a.Absent != (answer == "Not implemented") {
+			if strings.Contains(a.Name, "CacheSecurityGroup") && answer == "Not implemented" {
+				answer = retired
+			}
+			if a.Absent != (answer != "Returns an empty list") {
 				t.Errorf("%s: its types are of no use, or are missing", a.Name)
 			}
 		}
 		answers[answer] = append(answers[answer], a.Name)
 	}
-	order := []string{"Supported", "Returns an empty list", "Not implemented"}
+	order := []string{"Supported", "Returns an empty list", retired, "Not implemented"}
 	var b strings.Builder
 	fmt.Fprintf(&b, "# Service actions\n\nThe [service](service.md) recognizes %d API actions. It supports %d, returns an empty list for %d that describe resources\n"+
 		"it does not have, and fails %d with the error `NotImplemented`. This page is generated; do not edit it.\n",
-		len(api.ElastiCache.Actions), len(answers[order[0]]), len(answers[order[1]]), len(answers[order[2]]))
+		len(api.ElastiCache.Actions), len(answers[order[0]]), len(answers[order[1]]), len(answers[order[2]])+len(answers[order[3]]))
+	b.WriteString("\nThe retired actions manage cache security groups, which existed only in EC2-Classic. AWS has shut that down.\nUse [security groups](service.md#security-groups) instead.\n")
 	b.WriteString("\n| Action | Status |\n|---|---|\n")
 	for _, answer := range order {
 		for _, name := range answers[answer] {

@@ -7,9 +7,11 @@ package actions
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/service/api"
+	"github.com/cachesrv/cachesrv/service/internal/machine"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
@@ -21,7 +23,21 @@ func modifyReplicationGroupShardConfiguration(_ context.Context, s *state.State,
 	used := measureUsage(s, true, in.ReplicationGroupId)
 	s = s.Begin()
 	defer s.End(&err)
-	c, err := changeGroup(s, in.ReplicationGroupId, func(c *records.Cache) error {
+	if c := s.Groups().Rows[strings.ToLower(in.ReplicationGroupId)]; c != nil {
+		if err := checkIndependent(s, c, "change the node groups of the datastore instead"); err != nil {
+			return nil, err
+		}
+	}
+	c, err := reshard(s, in, used)
+	if err != nil {
+		return nil, err
+	}
+	return &api.ModifyReplicationGroupShardConfigurationOutput{ReplicationGroup: renderGroup(s, c)}, nil
+}
+
+// reshard starts the migration of slots to the requested shards. s is in a transaction.
+func reshard(s *state.State, in *api.ModifyReplicationGroupShardConfigurationInput, used map[string]machine.Usage) (*records.Cache, error) {
+	return changeGroup(s, in.ReplicationGroupId, func(c *records.Cache) error {
 		now := len(c.Shards)
 		switch {
 		case !c.Cluster:
@@ -45,10 +61,6 @@ func modifyReplicationGroupShardConfiguration(_ context.Context, s *state.State,
 		c.Misplaced = c.MisplacedSlots()
 		return err
 	})
-	if err != nil {
-		return nil, err
-	}
-	return &api.ModifyReplicationGroupShardConfigurationOutput{ReplicationGroup: renderGroup(s, c)}, nil
 }
 
 // appendShards adds shards with as many nodes as the first one, in the requested zones. They get their slots after

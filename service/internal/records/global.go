@@ -19,9 +19,8 @@ const MaxGlobalMembers = 3
 // still learn of it.
 type GlobalDatastore struct {
 	GlobalDocument
-	Self    string    // the token of this region's member
-	Applied uint64    `json:",omitempty"` // the revision of the spec that the member's record has
-	Left    time.Time `json:",omitzero"`  // when the membership ended
+	Self string    // the token of this region's member
+	Left time.Time `json:",omitzero"` // when the membership ended
 }
 
 // GlobalDocument is what the regions exchange. Only the primary region changes it, except for a forced failover.
@@ -37,6 +36,8 @@ type GlobalDocument struct {
 	Removed     []string `json:",omitempty"` // the tokens of former members; only grows
 	Spec        GlobalSpec
 	Shards      []GlobalShard // as the primary region has them
+	AuthToken   bool          `json:",omitempty"` // the primary group has one; each member has its own passwords
+	Events      []GlobalEvent `json:",omitempty"` // the most recent ones
 
 	Failover   *GlobalFailover   `json:",omitempty"`
 	Resharding *GlobalResharding `json:",omitempty"`
@@ -65,22 +66,28 @@ type GlobalMember struct {
 
 // GlobalSpec has the settings that all members share.
 type GlobalSpec struct {
-	Revision          uint64 // of the document that last changed it
 	Engine, Version   string
 	NodeType          string
+	Memory            int64             // of a node in the primary region
 	AutomaticFailover bool              `json:",omitempty"`
 	Family            string            // of the parameters
 	Parameters        map[string]string `json:",omitempty"`
+
+	// One member may have the parameters in a custom group of the user's. The others have groups of their own.
+	CustomGroup  string `json:",omitempty"`
+	CustomMember string `json:",omitempty"` // its token
 
 	// These never change.
 	Mode     string // the cluster mode
 	Defaults int    `json:",omitempty"`
 	TLS      bool   `json:",omitempty"`
 	AtRest   bool   `json:",omitempty"`
+}
 
-	// Authenticated means that the primary group requires a password. Each member has its own passwords.
-	Authenticated bool `json:",omitempty"`
-	AuthToken     bool `json:",omitempty"` // that password is an AUTH token
+// GlobalEvent is recorded by each region when its copy reaches the version.
+type GlobalEvent struct {
+	Version GlobalVersion
+	Text    string
 }
 
 // GlobalShard is a shard that every member has.
@@ -98,10 +105,7 @@ type GlobalFailover struct {
 
 // GlobalResharding is a change of the shards in progress.
 type GlobalResharding struct {
-	Add     []string                       `json:",omitempty"` // shard IDs
-	Remove  []string                       `json:",omitempty"`
-	Zones   map[string]map[string][]string `json:",omitempty"` // by region and shard ID
-	Started bool                           `json:",omitempty"` // the primary group has been asked to migrate its slots
+	Zones map[string][][]string `json:",omitempty"` // those requested for the nodes of each new shard, by region
 }
 
 // Member returns the member in a region, or nil.
@@ -123,6 +127,20 @@ func (d *GlobalDocument) find(f func(GlobalMember) bool) *GlobalMember {
 
 // Active reports whether this region is a member.
 func (g *GlobalDatastore) Active() bool { return g.Left.IsZero() }
+
+// Own returns the member in this region, which must be active.
+func (g *GlobalDatastore) Own() *GlobalMember { return g.MemberWith(g.Self) }
+
+// Leads reports whether this is the primary region.
+func (g *GlobalDatastore) Leads() bool { return g.Active() && g.Primary == g.Self }
+
+// PrimaryMember returns the member that accepts writes.
+func (d *GlobalDocument) PrimaryMember() *GlobalMember { return d.MemberWith(d.Primary) }
+
+// Secondaries returns the other members.
+func (d *GlobalDocument) Secondaries() []GlobalMember {
+	return slices.DeleteFunc(slices.Clone(d.Members), func(m GlobalMember) bool { return m.Token == d.Primary })
+}
 
 // Globals are the global datastores by UID, including those that this region has left.
 func (v View) Globals() Table[GlobalDatastore] {
@@ -149,7 +167,7 @@ func (v View) GlobalNamed(id string) *GlobalDatastore {
 // GlobalOf returns the global datastore that a cache is a member of, or nil.
 func (v View) GlobalOf(c *Cache) *GlobalDatastore {
 	for _, g := range v.Globals().Rows {
-		if c.Group && g.Active() && g.MemberWith(g.Self).Group == c.ID {
+		if c.Group && g.Active() && g.Own().Group == c.ID {
 			return g
 		}
 	}

@@ -54,6 +54,7 @@ type tables struct {
 	updates         map[string]*ServiceUpdate
 	reservations    map[string]*Reservation
 	globals         map[string]*GlobalDatastore
+	guard           map[string]*string
 	regions         map[string]*Region
 	identities      map[string]*Identity
 	hosts           map[string]*Host
@@ -75,7 +76,7 @@ func loadTables(from Backend, multiHost bool) (*tables, error) {
 	err = loadTable(from, tableUserGroups, &t.userGroups, err)
 	err = loadTable(from, TableSnapshots, &t.snapshots, err)
 	err = loadTable(from, tableAddresses, &t.released, err)
-	err = loadTable(from, tableTopics, &t.topics, err)
+	err = loadTable(guardFilter{from, &t.guard}, tableTopics, &t.topics, err)
 	err = loadTable(from, tableScaling, &t.targets, err)
 	err = loadTable(from, tableLogGroups, &t.logGroups, err)
 	err = loadTable(from, tableUpdates, &t.updates, err)

@@ -61,6 +61,7 @@ type State struct {
 	Mesh       *peers.Mesh
 	Peers      peers.Link // Mesh, unless a test has replaced it
 	Observed   *Observed
+	Reports    *GlobalReports
 	Events     *journal.Journal[Event]
 	Activities *journal.Journal[records.Activity]
 	Metrics    *metrics.Store
@@ -105,7 +106,7 @@ func (s *State) with(v records.View) *State {
 // Open loads the records and removes what an earlier service has left behind. The caller has locked the directory.
 // fleet is nil in a single-host service.
 func Open(o Options, here *machine.Local, fleet Fleet) (_ *State, err error) {
-	s := &State{Options: o, Log: o.Log, Local: here, Fleet: fleet, Observed: &Observed{}, tasks: &tasks{}, notifications: make(chan notification, 1000)}
+	s := &State{Options: o, Log: o.Log, Local: here, Fleet: fleet, Observed: &Observed{}, Reports: &GlobalReports{}, tasks: &tasks{}, notifications: make(chan notification, 1000)}
 	s.Ctx, s.tasks.stop = context.WithCancel(context.Background())
 	s.sender = &subscriber.Sender{Signer: s.sharedSigner(), Allowed: s.AllowedSubscribers, Log: s.Log, Pauses: subscriber.DefaultPauses}
 	s.CA = &ca.Authority{Dir: o.Dir, Publish: s.replicateFiles}

@@ -1,0 +1,190 @@
+//go:build linux
+
+// What the actions accept, refuse and report across regions.
+
+package global_test
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cachesrv/cachesrv/service/api"
+	"github.com/cachesrv/cachesrv/service/internal/global"
+	"github.com/cachesrv/cachesrv/service/internal/records"
+)
+
+func (w *world) describe(at string) api.GlobalReplicationGroup {
+	w.t.Helper()
+	out := w.call(at, &api.DescribeGlobalReplicationGroupsInput{GlobalReplicationGroupId: datastore, ShowMemberInfo: new(true)})
+	return out.(*api.DescribeGlobalReplicationGroupsResult).GlobalReplicationGroups[0]
+}
+
+func TestDescribe(t *testing.T) {
+	simulate(t, three, func(w *world) {
+		w.createGroup(2)
+		w.call(us, createRequest())
+		w.call(eu, joinRequest())
+		w.await("association", w.converged)
+		for _, at := range three { // the last is not a member
+			g := w.describe(at)
+			want := api.GlobalReplicationGroupMember{ReplicationGroupId: "shop", ReplicationGroupRegion: eu, Role: "SECONDARY", AutomaticFailover: "enabled", Status: "associated"}
+			if g.Status != "available" || g.ARN != "arn:aws:elasticache::000000000000:globalreplicationgroup:ldgnf-shop" || len(g.Members) != 2 || g.Members[1] != want ||
+				g.GlobalNodeGroups[1] != (api.GlobalNodeGroup{GlobalNodeGroupId: "ldgnf-shop-0002", Slots: "8192-16383"}) {
+				w.t.Errorf("at %s: %+v", at, g)
+			}
+		}
+		all := w.call(eu, &api.DescribeGlobalReplicationGroupsInput{}).(*api.DescribeGlobalReplicationGroupsResult).GlobalReplicationGroups
+		if len(all) != 1 || all[0].Members != nil {
+			w.t.Errorf("without ShowMemberInfo: %+v", all)
+		}
+		group := w.call(eu, &api.DescribeReplicationGroupsInput{}).(*api.DescribeReplicationGroupsOutput).ReplicationGroups[0]
+		if info := group.GlobalReplicationGroupInfo; info == nil || *info != (api.GlobalReplicationGroupInfo{GlobalReplicationGroupId: datastore, GlobalReplicationGroupMemberRole: "SECONDARY"}) {
+			w.t.Errorf("membership: %+v", info)
+		}
+		w.isolatePrimary()
+		if g := w.describe(eu); g.Status != "modifying" || g.Members[0].Status != "unreachable" {
+			w.t.Errorf("without the primary: %+v", g)
+		}
+		w.wantEvent(eu, "shop in us-east-1, a member of global datastore ldgnf-shop, is unreachable")
+		w.refused(ap, &api.DescribeGlobalReplicationGroupsInput{GlobalReplicationGroupId: datastore}, "did not respond: us-east-1")
+	})
+}
+
+func TestRefusals(t *testing.T) {
+	simulate(t, three, func(w *world) {
+		w.createGroup(2)
+		w.refused(eu, joinRequest(), "GlobalReplicationGroupNotFoundFault")
+		w.do(us, createRequest(), w.has(us, us))
+		w.refused(us, createRequest(), "GlobalReplicationGroupAlreadyExistsFault")
+		w.refused(us, &api.CreateGlobalReplicationGroupInput{GlobalReplicationGroupIdSuffix: "again", PrimaryReplicationGroupId: "shop"}, "already a member")
+		w.refused(us, &api.CreateReplicationGroupInput{ReplicationGroupId: "near", GlobalReplicationGroupId: datastore}, "in another region")
+		w.refused(eu, &api.CreateReplicationGroupInput{ReplicationGroupId: "shop", GlobalReplicationGroupId: datastore, CacheNodeType: "cache.t4g.small", NumNodeGroups: new(3)}, "CacheNodeType, NumNodeGroups cannot")
+		w.refused(eu, &api.CreateReplicationGroupInput{ReplicationGroupId: "shop", GlobalReplicationGroupId: datastore, SnapshotName: "monday"}, "SnapshotName cannot")
+		w.refused(eu, &api.CreateReplicationGroupInput{ReplicationGroupId: "shop", GlobalReplicationGroupId: datastore, CacheSubnetGroupName: "none"}, "CacheSubnetGroupNotFound")
+		if got := w.members(us); got != us {
+			w.t.Errorf("a refused secondary has left a trace: %s", got)
+		}
+		w.do(eu, joinRequest(), w.has(eu, us, eu))
+		w.check(w.service(ap).Regions().Remove(eu))
+		w.refused(ap, joinRequest(), "not paired with eu-west-1")
+		for _, at := range two {
+			w.refused(at, &api.DeleteReplicationGroupInput{ReplicationGroupId: "shop"}, "InvalidReplicationGroupState")
+			w.refused(at, &api.ModifyReplicationGroupShardConfigurationInput{ReplicationGroupId: "shop", NodeGroupCount: 3, ApplyImmediately: true}, "is a member")
+			w.refused(at, &api.ModifyReplicationGroupInput{ReplicationGroupId: "shop", CacheNodeType: "cache.t4g.small", Engine: "valkey"}, "CacheNodeType, Engine cannot")
+			w.refused(at, &api.ModifyReplicationGroupInput{ReplicationGroupId: "shop", TransitEncryptionEnabled: new(true), TransitEncryptionMode: "preferred"}, "must agree")
+			w.refused(at, deleteRequest(true), "InvalidGlobalReplicationGroupState")
+			w.refused(at, disassociate(us), "is the primary")
+			w.refused(at, disassociate(ap), "is not associated with Global Replication Group")
+			w.refused(at, failoverTo(us), "already the primary")
+			w.refused(at, resize("cache.huge"), "not a valid node type")
+			w.refused(at, &api.ModifyGlobalReplicationGroupInput{GlobalReplicationGroupId: datastore, EngineVersion: "6.2", ApplyImmediately: true}, "downgrade")
+			w.refused(at, &api.IncreaseNodeGroupsInGlobalReplicationGroupInput{GlobalReplicationGroupId: datastore, NodeGroupCount: 2, ApplyImmediately: true}, "more than the current 2")
+		}
+		w.call(eu, &api.ModifyReplicationGroupInput{ReplicationGroupId: "shop", SnapshotRetentionLimit: new(3)})
+		w.await("a local modification", w.converged)
+		w.locked(func() { w.stalled = true })
+		w.call(eu, &api.RebalanceSlotsInGlobalReplicationGroupInput{GlobalReplicationGroupId: datastore, ApplyImmediately: true})
+		w.refused(us, failoverTo(eu), "being resharded")
+		w.locked(func() { w.stalled = false })
+		w.await("rebalance", w.converged)
+		w.sever(us, eu)
+		w.refused(us, resize("cache.t4g.small"), "Region eu-west-1 cannot be reached")
+		w.call(us, disassociate(eu))
+		w.call(us, deleteRequest(false))
+		w.await("deletion of the primary group", func() bool { return w.shop(us) == nil })
+	})
+}
+
+func TestSecondaryInheritsSecurity(t *testing.T) {
+	simulate(t, three, func(w *world) {
+		w.do(us, &api.CreateReplicationGroupInput{ReplicationGroupId: "shop", CacheNodeType: "cache.t4g.micro", Engine: "valkey", Port: new(7000), NumCacheClusters: new(3),
+			AutomaticFailoverEnabled: new(true), TransitEncryptionEnabled: new(true), AuthToken: "the-primary's-token"}, func() bool { return true })
+		w.call(us, createRequest())
+		w.call(eu, joinRequest())
+		own := joinRequest()
+		own.AuthToken = "a-token-of-its-own"
+		w.call(ap, own)
+		primary, c := w.shop(us), w.shop(eu)
+		if !c.TLS || !c.AutomaticFailover || c.NodeCount() != 2 || c.Port != 7000 || c.Engine != "valkey" || c.Version != primary.Version || !slices.Equal(c.Tokens, primary.Tokens) || c.Secret == primary.Secret {
+			w.t.Errorf("the secondary is %+v", c.CacheSpec)
+		}
+		if tokens := w.shop(ap).Tokens; len(tokens) != 1 || tokens[0] == primary.Tokens[0] {
+			w.t.Errorf("tokens: %v", tokens)
+		}
+	})
+}
+
+func TestParametersReachAllMembers(t *testing.T) {
+	simulate(t, two, func(w *world) {
+		w.call(us, &api.CreateCacheParameterGroupInput{CacheParameterGroupName: "mine", CacheParameterGroupFamily: "redis7"})
+		w.do(us, &api.CreateReplicationGroupInput{ReplicationGroupId: "shop", CacheNodeType: "cache.t4g.micro", CacheParameterGroupName: "mine"}, func() bool { return true })
+		w.associate()
+		everywhere := func(value string) func() bool {
+			return func() bool {
+				return !slices.ContainsFunc(two, func(at string) bool {
+					return w.service(at).FindParameters(w.shop(at).Parameters).Values["timeout"] != value
+				})
+			}
+		}
+		for i, at := range two {
+			value := []string{"10", "20"}[i]
+			w.do(at, &api.ModifyCacheParameterGroupInput{CacheParameterGroupName: w.shop(at).Parameters, ParameterNameValues: []api.ParameterNameValue{{ParameterName: "timeout", ParameterValue: value}}}, everywhere(value))
+		}
+		before := w.shop(eu).Parameters
+		if w.shop(us).Parameters != "mine" || !strings.HasPrefix(before, "global-datastore-shop-") {
+			w.t.Errorf("the groups are %s and %s", w.shop(us).Parameters, before)
+		}
+		w.do(eu, &api.ModifyGlobalReplicationGroupInput{GlobalReplicationGroupId: datastore, Engine: "valkey", EngineVersion: "8.0", ApplyImmediately: true},
+			func() bool { return w.shop(us).Version == "8.0" && w.shop(eu).Engine == "valkey" && everywhere("20")() })
+		if w.service(eu).FindParameters(before) != nil || w.service(us).FindParameters("mine") == nil {
+			w.t.Error("only the service's own parameter groups are deleted after an upgrade")
+		}
+		w.do(us, &api.ResetCacheParameterGroupInput{CacheParameterGroupName: w.shop(us).Parameters, ResetAllParameters: true}, everywhere(""))
+	})
+}
+
+// TestLateRequestHasNoEffect repeats a forwarded failover after the roles have changed back.
+func TestLateRequestHasNoEffect(t *testing.T) {
+	simulate(t, two, func(w *world) {
+		planned(1)(w)
+		g := w.service(eu).GlobalNamed(datastore)
+		late, err := json.Marshal(map[string]any{"UID": g.UID, "Version": g.Version, "Input": failoverTo(eu)})
+		w.check(err)
+		_, err = w.deliver(eu, us, "global.failover", late)
+		w.check(err)
+		w.await("failover", func() bool { return w.has(eu, eu, us)() && w.converged() })
+		w.do(us, failoverTo(us), w.has(us, us, eu))
+		_, err = w.deliver(eu, us, "global.failover", late)
+		w.check(err)
+		time.Sleep(global.SilenceLimit)
+		w.wantWriters(us)
+	})
+}
+
+// TestEarlierReleasesRefuseTheRecords decodes the topics as they do.
+func TestEarlierReleasesRefuseTheRecords(t *testing.T) {
+	simulate(t, two, func(w *world) {
+		readable := func() bool {
+			rows, err := w.region(eu).Load("topics")
+			w.check(err)
+			for _, text := range rows {
+				if json.Unmarshal(text, new(records.Topic)) != nil {
+					return false
+				}
+			}
+			return true
+		}
+		w.build(1)
+		w.locked(w.region(eu).crash)
+		w.await("restart", w.converged)
+		if readable() || len(w.service(eu).Topics().Rows) > 0 {
+			w.t.Error("the guard is missing, or shows as a topic")
+		}
+		if w.call(eu, disassociate(eu)); !readable() {
+			w.t.Error("the guard has outlived the membership")
+		}
+	})
+}
