@@ -74,6 +74,7 @@ var redisLayers = map[string][]string{
 	"tenants":     {"command"},
 	"iam":         {"command"},
 	"migrate":     {"command"},
+	"relay":       {"command"},
 	"snapshot":    {"command", "scriptstore"},
 	"replication": {"command", "scriptstore", "snapshot"},
 	"clusternode": {"command", "snapshot", "replication", "types/generic"},

@@ -12,6 +12,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/iam"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/relay"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/tenants"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
@@ -56,6 +57,7 @@ type client struct {
 	track    *tracker     // CLIENT TRACKING, nil without
 	limit    tenants.Session
 	route    clusternode.Session
+	gateway  relay.Session
 	public   public
 
 	watch  *core.Watch      // keys of WATCH, nil without

@@ -14,6 +14,9 @@ func cmdCLIENTCAPA(c *client) error {
 			c.redirects = true
 			c.setBit(bitRedirects, true)
 		}
+		if reader := command.EqualFold(word, "gateway-reader"); reader || command.EqualFold(word, "gateway") {
+			c.gateway.On, c.route.ReadOnly = true, reader
+		}
 	}
 	c.OK()
 	return nil

@@ -224,7 +224,7 @@ func cmdRESET(c *client) error {
 	}
 	c.untrack()
 	c.selectDB(0)
-	c.route.Asking, c.route.ReadOnly = false, false
+	c.route.Asking, c.route.ReadOnly, c.gateway.On = false, false, false
 	c.V3, c.noEvict, c.noTouch, c.replyOff, c.skipNext, c.redirects, c.imports = false, false, false, false, false, false, false
 	c.setBit(bitV3|bitNoEvict|bitNoTouch|bitRedirects|bitImporting, false)
 	c.logOut()

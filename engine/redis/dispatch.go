@@ -7,6 +7,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/relay"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
@@ -151,6 +152,9 @@ func (c *client) protocolError(err error) {
 // request looks the row up, checks what the row asks for and runs the command.
 // It returns the row if there is one and the command was run.
 func (c *client) request() *command.Row {
+	if c.gateway.On && c.halted() {
+		return nil
+	}
 	cmd, err := c.lookup()
 	if cmd != nil {
 		c.Cmd = cmd
@@ -189,6 +193,10 @@ func (c *client) request() *command.Row {
 	}
 	if err != nil {
 		c.W.Out = c.W.Out[:mark]
+		if c.gateway.On && relay.Redirected(cmd, err) {
+			c.reject(cmd, err)
+			return nil
+		}
 		c.fail(err)
 		c.st.row(cmd.ID).failed.Add(1)
 	}
@@ -279,6 +287,9 @@ func (c *client) admit(cmd *command.Row) error {
 	if alert := c.e.alert.Load(); alert&(command.AlertPause|command.AlertReplica|command.AlertImport) != 0 {
 		if alert&command.AlertImport != 0 && c.imports {
 			c.Tx.SeeDue()
+		}
+		if alert&command.AlertPause != 0 && c.gateway.On && c.e.stopping.begun() {
+			return relay.ErrStopping
 		}
 		if alert&command.AlertPause != 0 && !c.monitor && c.repl.Link == nil && c.holdBack(cmd) {
 			c.parked = true
@@ -456,7 +467,11 @@ func (c *client) Journal(words [][]byte) {
 
 // reject answers a command that was not run.
 func (c *client) reject(cmd *command.Row, err error) {
-	c.fail(c.refused(cmd, err))
+	if reply := c.refused(cmd, err); c.gateway.On && relay.Halts(cmd, err) {
+		c.W.Out = c.gateway.Refuse(c.W.Out, err.Error())
+	} else {
+		c.fail(reply)
+	}
 	c.closeOnReplicaWrite(err)
 	if cmd != nil {
 		c.st.row(cmd.ID).rejected.Add(1)

@@ -85,6 +85,9 @@ func (c *client) WroteIn(db int, k core.Key) {
 // refuseOnReplica returns an error for a command that a replica does not run for clients.
 func (c *client) refuseOnReplica(cmd *command.Row) error {
 	f := c.e.repl.Replica
+	if c.gateway.On && !c.route.ReadOnly {
+		return replication.ErrReadOnly
+	}
 	if c.redirects && (c.has(cmd, command.Write) || !c.route.ReadOnly && c.has(cmd, command.ReadOnly)) {
 		if host, port, ok := f.PrimaryAddr(); ok {
 			return command.Redirection("REDIRECT " + host + ":" + strconv.Itoa(port))

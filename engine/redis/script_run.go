@@ -12,6 +12,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/redis/acl"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/relay"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 	"github.com/cachesrv/cachesrv/engine/redis/script"
@@ -151,6 +152,11 @@ func (r *runner) admit(cmd *command.Row) error {
 	}
 	if err := a.permit(cmd); err != nil {
 		return err
+	}
+	if r.c.gateway.On {
+		if err := relay.CheckScript(cmd, a.Args, r.c.Keys); err != nil {
+			return err
+		}
 	}
 	if r.readOnly && cmd.Flags&(command.Write|command.MayReplicate) != 0 {
 		return errWriteInRO
