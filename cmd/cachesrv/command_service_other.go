@@ -17,3 +17,9 @@ func serviceCommand() *cobra.Command {
 		RunE:  func(*cobra.Command, []string) error { return errors.New("the service needs Linux") },
 	}
 }
+
+func gatewayCommand() *cobra.Command {
+	c := serviceCommand()
+	c.Use, c.Hidden = "gateway", true
+	return c
+}

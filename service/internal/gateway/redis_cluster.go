@@ -1,0 +1,115 @@
+//go:build linux
+
+// The cluster that clients see: one shard, with the endpoint as its primary and the reader endpoint as its replica.
+
+package gateway
+
+import (
+	"crypto/sha1"
+	"encoding/hex"
+	"fmt"
+
+	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/resp"
+)
+
+// publicNode is an endpoint in the role of a node.
+type publicNode struct {
+	id, host string
+	port     int
+}
+
+// publicID derives an ID that stays the same when the gateway is replaced.
+func publicID(name string) string {
+	sum := sha1.Sum([]byte(name))
+	return hex.EncodeToString(sum[:])
+}
+
+// publicNodes returns the primary, and the replica if there is a reader endpoint.
+func (s *activeSettings) publicNodes() (nodes []publicNode) {
+	for _, endpoint := range []string{s.Endpoint, s.ReaderEndpoint} {
+		if host, port := splitAddress(endpoint); port != 0 {
+			nodes = append(nodes, publicNode{publicID(endpoint), host, port})
+		}
+	}
+	return nodes
+}
+
+// endpoint returns the endpoint that the client has connected to.
+func (s *redisSession) endpoint() string {
+	settings := s.c.g.settings.Load()
+	if s.c.reader && settings.ReaderEndpoint != "" {
+		return settings.ReaderEndpoint
+	}
+	return settings.Endpoint
+}
+
+// CLUSTER SLOTS | SHARDS | NODES | INFO | MYID | MYSHARDID | KEYSLOT key, and ROLE
+func cmdCLUSTER(s *redisSession, args [][]byte) error {
+	nodes, self := s.c.g.settings.Load().publicNodes(), publicID(s.endpoint())
+	var b []byte
+	switch s.route.Name {
+	case "cluster|slots":
+		b = appendAllSlots(resp.AppendArray(resp.AppendArray(b, 1), 2+len(nodes)))
+		for _, n := range nodes {
+			b = resp.AppendInt(resp.AppendBulkString(resp.AppendArray(b, 4), n.host), int64(n.port))
+			b = resp.AppendMap(resp.AppendBulkString(b, n.id), s.v3, 0)
+		}
+	case "cluster|shards":
+		b = appendShards(b, s.v3, nodes)
+	case "cluster|nodes":
+		b = resp.AppendVerbatim(b, s.v3, "txt", describeNodes(nodes, self))
+	case "cluster|info":
+		b = resp.AppendVerbatim(b, s.v3, "txt", fmt.Sprintf("cluster_state:ok\r\ncluster_slots_assigned:%[1]d\r\ncluster_slots_ok:%[1]d\r\n"+
+			"cluster_slots_pfail:0\r\ncluster_slots_fail:0\r\ncluster_known_nodes:%d\r\ncluster_size:1\r\ncluster_current_epoch:1\r\ncluster_my_epoch:1\r\n",
+			core.SlotCount, len(nodes)))
+	case "cluster|myid":
+		b = resp.AppendBulkString(b, self)
+	case "cluster|myshardid":
+		b = resp.AppendBulkString(b, publicID(nodes[0].id))
+	case "cluster|keyslot":
+		b = resp.AppendInt(b, int64(core.Slot(args[2])))
+	case "role":
+		if self == nodes[0].id {
+			b = resp.AppendArray(resp.AppendInt(resp.AppendBulkString(resp.AppendArray(b, 3), "master"), 0), 0)
+			break
+		}
+		b = resp.AppendBulkString(resp.AppendBulkString(resp.AppendArray(b, 5), "slave"), nodes[0].host)
+		b = resp.AppendInt(resp.AppendBulkString(resp.AppendInt(b, int64(nodes[0].port)), "connected"), 0)
+	}
+	return s.answer(b)
+}
+
+func appendAllSlots(b []byte) []byte { return resp.AppendInt(resp.AppendInt(b, 0), core.SlotCount-1) }
+
+func appendShards(b []byte, v3 bool, nodes []publicNode) []byte {
+	b = resp.AppendMap(resp.AppendArray(b, 1), v3, 2)
+	b = appendAllSlots(resp.AppendArray(resp.AppendBulkString(b, "slots"), 2))
+	b = resp.AppendArray(resp.AppendBulkString(b, "nodes"), len(nodes))
+	role := "master"
+	for _, n := range nodes {
+		b = resp.AppendMap(b, v3, 8)
+		for _, word := range []string{"id", n.id, "ip", n.host, "endpoint", n.host, "role", role, "health", "online"} {
+			b = resp.AppendBulkString(b, word)
+		}
+		b = resp.AppendInt(resp.AppendBulkString(b, "port"), int64(n.port))
+		b = resp.AppendInt(resp.AppendBulkString(b, "tls-port"), int64(n.port))
+		b = resp.AppendInt(resp.AppendBulkString(b, "replication-offset"), 0)
+		role = "replica"
+	}
+	return b
+}
+
+func describeNodes(nodes []publicNode, self string) (text string) {
+	for i, n := range nodes {
+		flags, primary, slots := "master", "-", fmt.Sprintf(" 0-%d", core.SlotCount-1)
+		if i > 0 {
+			flags, primary, slots = "slave", nodes[0].id, ""
+		}
+		if n.id == self {
+			flags = "myself," + flags
+		}
+		text += fmt.Sprintf("%s %s:%d@0 %s %s 0 0 1 connected%s\n", n.id, n.host, n.port, flags, primary, slots)
+	}
+	return text
+}

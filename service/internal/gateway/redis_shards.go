@@ -1,0 +1,210 @@
+//go:build linux
+
+// The Redis commands without keys whose answer is combined from all shards.
+
+package gateway
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cachesrv/cachesrv/engine/redis/resp"
+)
+
+// gather runs a command on every primary, after all earlier requests, and parses the replies.
+func (s *redisSession) gather(args [][]byte) ([]Reply, error) {
+	s.run()
+	raw, err := s.c.broadcast(args)
+	replies := make([]Reply, len(raw))
+	for i := 0; i < len(raw) && err == nil; i++ {
+		if replies[i], err = ParseReply(raw[i]); err != nil {
+			err = replyError("ERR " + err.Error())
+		}
+	}
+	return replies, err
+}
+
+func isError(r Reply) bool { return r.Type == '-' }
+
+// DBSIZE, KEYS, RANDOMKEY, FLUSHALL, FLUSHDB, SCRIPT EXISTS, SCRIPT KILL, FUNCTION KILL, PUBSUB SHARDCHANNELS, PUBSUB SHARDNUMSUB
+func cmdOnAllShards(s *redisSession, args [][]byte) error {
+	replies, err := s.gather(args)
+	if err != nil {
+		return err
+	}
+	return s.answer(combine(s.route.Name, replies))
+}
+
+// combine makes one reply of those of all shards.
+func combine(command string, replies []Reply) []byte {
+	if strings.HasSuffix(command, "|kill") { // the shards without a running script answer NOTBUSY
+		i := slices.IndexFunc(replies, func(r Reply) bool { return !hasCode(errorOf(r.raw), "NOTBUSY") })
+		return replies[max(i, 0)].raw
+	}
+	if i := slices.IndexFunc(replies, isError); i >= 0 || len(replies) == 1 {
+		return replies[max(i, 0)].raw
+	}
+	switch command {
+	case "dbsize":
+		sum := int64(0)
+		for _, r := range replies {
+			sum += r.Int
+		}
+		return resp.AppendInt(nil, sum)
+	case "keys", "pubsub|shardchannels":
+		var elements []byte
+		count := 0
+		for _, r := range replies {
+			h, _ := readHeader(r.raw)
+			elements, count = append(elements, r.raw[h.size:]...), count+h.elements
+		}
+		return append(resp.AppendArray(nil, count), elements...)
+	case "randomkey":
+		if found := slices.DeleteFunc(slices.Clone(replies), func(r Reply) bool { return r.Null }); len(found) > 0 {
+			return found[rand.IntN(len(found))].raw
+		}
+	case "script|exists":
+		return combineNumbers(replies, func(a, b int64) int64 { return min(a, b) })
+	case "pubsub|shardnumsub":
+		return combineNumbers(replies, func(a, b int64) int64 { return a + b })
+	}
+	return replies[0].raw
+}
+
+// combineNumbers returns the first of several lists, with each of its numbers folded with those at the same position.
+func combineNumbers(lists []Reply, fold func(a, b int64) int64) []byte {
+	h, _ := readHeader(lists[0].raw)
+	b := slices.Clone(lists[0].raw[:h.size])
+	for i, element := range lists[0].Elements {
+		if element.Type != ':' {
+			b = append(b, element.raw...)
+			continue
+		}
+		for _, other := range lists[1:] {
+			if i < len(other.Elements) {
+				element.Int = fold(element.Int, other.Elements[i].Int)
+			}
+		}
+		b = resp.AppendInt(b, element.Int)
+	}
+	return b
+}
+
+// SCRIPT LOAD script. One node checks the client's permission and the script.
+func cmdSCRIPTLOAD(s *redisSession, args [][]byte) error {
+	reply, _ := s.roundTrip(call{replies: 1, repeatable: true}, appendCommand(nil, args))
+	if errorOf(reply) == nil {
+		if _, err := s.c.g.addScript(string(args[2])); err != nil {
+			return err
+		}
+	}
+	return s.answer(reply)
+}
+
+// SCRIPT FLUSH [ASYNC | SYNC]
+func cmdSCRIPTFLUSH(s *redisSession, args [][]byte) error {
+	s.run()
+	if _, err := s.c.Broadcast(args...); err != nil {
+		return err
+	}
+	s.c.g.flushScripts()
+	return s.answer(replyOK)
+}
+
+// FUNCTION LOAD | DELETE | FLUSH | RESTORE. They are not idempotent, so they run on one shard, whose libraries are then
+// copied to the others.
+func cmdFUNCTIONChange(s *redisSession, args [][]byte) error {
+	s.run() // it may block on the client, so not under the lock
+	s.c.g.functionsMu.Lock()
+	defer s.c.g.functionsMu.Unlock()
+	s.c.g.refresh()
+	reply, served := s.roundTrip(callOf(s.route), appendCommand(nil, args))
+	if errorOf(reply) == nil {
+		if err := s.c.copyFunctions(served.node); err != nil {
+			return err
+		}
+	}
+	return s.answer(reply)
+}
+
+// INFO [section ...]
+func cmdINFO(s *redisSession, args [][]byte) error {
+	replies, err := s.gather([][]byte{args[0], []byte("server"), []byte("memory"), []byte("stats"), []byte("keyspace")})
+	if err != nil {
+		return err
+	}
+	var shards []map[string]string
+	for _, r := range replies {
+		if isError(r) {
+			return s.answer(r.raw)
+		}
+		shards = append(shards, infoFields(r.Text))
+	}
+	wanted := strings.Fields(strings.ToLower(strings.Join(texts(args[1:]), " ")))
+	all := len(wanted) == 0 || slices.ContainsFunc(wanted, func(name string) bool { return name == "all" || name == "default" || name == "everything" })
+	var sections []string
+	for _, section := range s.infoSections(shards) {
+		if all || slices.Contains(wanted, strings.ToLower(section[0])) {
+			sections = append(sections, "# "+section[0]+"\r\n"+section[1])
+		}
+	}
+	return s.answer(resp.AppendVerbatim(nil, s.v3, "txt", strings.Join(sections, "\r\n")))
+}
+
+// infoSections returns the title and text of each section. Only the listed fields of the nodes appear, so none can
+// reveal an address or a path.
+func (s *redisSession) infoSections(shards []map[string]string) [][2]string {
+	first := func(names ...string) (text string) {
+		for _, name := range names {
+			if value, ok := shards[0][name]; ok {
+				text += name + ":" + value + "\r\n"
+			}
+		}
+		return text
+	}
+	sum := func(names ...string) (text string) {
+		for _, name := range names {
+			total := int64(0)
+			for _, fields := range shards {
+				n, _ := strconv.ParseInt(fields[name], 10, 64)
+				total += n
+			}
+			text += fmt.Sprintf("%s:%d\r\n", name, total)
+		}
+		return text
+	}
+	stats, role := s.c.Stats(), "master"
+	if s.c.reader {
+		role = "slave"
+	}
+	_, port := splitAddress(s.endpoint())
+	return [][2]string{
+		{"Server", first("redis_version", "server_name", "valkey_version", "cachesrv_version", "arch_bits") +
+			fmt.Sprintf("redis_mode:cluster\r\nrun_id:%s\r\ntcp_port:%d\r\nuptime_in_seconds:%d\r\n", publicID(s.endpoint()), port, int64(stats.Uptime.Seconds()))},
+		{"Clients", stats.clientFields()},
+		{"Memory", sum("used_memory", "used_memory_dataset")},
+		{"Persistence", "loading:0\r\n"},
+		{"Stats", stats.statsFields() + sum("keyspace_hits", "keyspace_misses", "expired_keys", "evicted_keys")},
+		{"Replication", "role:" + role + "\r\n"},
+		{"Cluster", "cluster_enabled:1\r\n"},
+		{"Keyspace", keyspaceLine(shards)},
+	}
+}
+
+func keyspaceLine(shards []map[string]string) string {
+	var keys, expires int64
+	var ttl float64
+	for _, fields := range shards {
+		var k, e, average int64
+		if _, err := fmt.Sscanf(fields["db0"], "keys=%d,expires=%d,avg_ttl=%d", &k, &e, &average); err == nil {
+			keys, expires, ttl = keys+k, expires+e, ttl+float64(e)*float64(average)
+		}
+	}
+	if keys == 0 {
+		return ""
+	}
+	return fmt.Sprintf("db0:keys=%d,expires=%d,avg_ttl=%.0f\r\n", keys, expires, ttl/float64(max(expires, 1)))
+}

@@ -1,0 +1,76 @@
+//go:build linux
+
+// Tests of the parts that need no connection.
+
+package gateway
+
+import (
+	"os"
+	"path/filepath"
+	"reflect"
+	"testing"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// FuzzFrameScanner: the end of a reply does not depend on how it arrives, and agrees with the parser.
+func FuzzFrameScanner(f *testing.F) {
+	for _, seed := range []string{"+OK\r\n:1\r\n", "$-1\r\n", "*2\r\n$2\r\n\r\n\r\n*-1\r\n", "%1\r\n_\r\n~1\r\n,1.5\r\n", "|1\r\n+a\r\n+b\r\n#t\r\n",
+		"!6\r\nHALTED\r\n", "*1099511627776\r\n%1099511627776\r\n", "$9223372036854775807\r\n", "\n", "?1\r\n"} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, in []byte) {
+		var whole, pieces frameScanner
+		want, wantErr := whole.next(in)
+		var got int
+		var err error
+		for end := 0; end <= len(in) && got == 0 && err == nil; end++ {
+			got, err = pieces.next(in[:end])
+		}
+		if got != want || (err == nil) != (wantErr == nil) {
+			t.Fatalf("%d (%v) in pieces, %d (%v) at once", got, err, want, wantErr)
+		}
+		if r, err := ParseReply(in); err == nil && len(r.raw) != want {
+			t.Fatalf("the parser takes %d bytes, the scanner %d", len(r.raw), want)
+		}
+	})
+}
+
+func TestECPULimit(t *testing.T) {
+	var m meter
+	admitted := func(now time.Duration) (n int) {
+		for m.spend(now, ecpuBytes, 1000, true) {
+			n++
+		}
+		return n
+	}
+	if first, later, afterPause := admitted(0), admitted(100*time.Millisecond), admitted(time.Hour); first != 1000 || later != 100 || afterPause != 1000 {
+		t.Errorf("admitted %d, %d and %d", first, later, afterPause)
+	}
+	m.spend(time.Hour, 500*ecpuBytes, 1000, false)
+	if inDebt, repaid := admitted(time.Hour+500*time.Millisecond), admitted(time.Hour+time.Second); inDebt != 0 || repaid != 500 {
+		t.Errorf("after a large reply: admitted %d and %d", inDebt, repaid)
+	}
+}
+
+func TestSettingsFile(t *testing.T) {
+	want := Settings{
+		Protocol: ProtocolMemcached, AdminSocket: "a", ControlSocket: "b", LogFile: "c", CertFile: "d", KeyFile: "e", CAFile: "f", AllowFrom: "::1 10.0.0.0/8",
+		MaxClients: 1, ECPUPerSecond: 2, Endpoint: "g:1", ReaderEndpoint: "g:2", ReaderListeners: []string{":2", "[::1]:2"}, User: "h", Secret: "007",
+		Nodes: []Node{{"i:1", "/a dir/x=y"}, {Address: "[::1]:1"}}, Primaries: []string{"i:1"}, SourceAddress: "::1",
+	}
+	all := want.Map()
+	all["from-a-later-release"] = "yes"
+	text, err := yaml.Marshal(all)
+	if err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(t.TempDir(), "settings.yaml")
+	if err := os.WriteFile(path, text, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := readSettings(path); err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("%+v, %v", got, err)
+	}
+}
