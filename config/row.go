@@ -101,7 +101,7 @@ type table struct {
 
 var all = withSynonyms(buildTable(
 	about("server", serverRows()), about("memory", memoryRows()), about("memory", tierRows()), about("redis", redisRows()), about("redis", valkeyRows()), about("memcached", memcachedRows()), about("data", dataRows()),
-	about("others", knownRows()), about("persistence", persistRows()), about("group", groupRows()), about("cluster", clusterRows()), about("tls", tlsRows()), about("encryption", encryptionRows()), about("monitoring", monitoringRows()),
+	about("others", knownRows()), about("persistence", persistRows()), about("group", groupRows()), about("group", globalRows()), about("cluster", clusterRows()), about("tls", tlsRows()), about("encryption", encryptionRows()), about("monitoring", monitoringRows()),
 	about("redis", managedRows()), about("data", filterRows()), about("data", searchRows())))
 
 // buildTable joins the families' rows. A name given twice or a default that its own kind refuses is a bug and panics.

@@ -52,7 +52,8 @@ type Answer struct {
 	// or the primary did not report its history.
 	Forked uint64
 	Known  bool
-
+	// Behind means that the replica has all of the primary's current history, and more.
+	Behind  bool
 	askedID string // the primary's replication ID at the time of Ask
 }
 
@@ -270,6 +271,8 @@ func (c *Conn) findFork(h *Hello, a *Answer) error {
 	}
 	a.askedID = fields["master_replid"]
 	end, former := number(fields["master_repl_offset"]), number(fields["second_repl_offset"])
+	a.Behind = a.askedID == h.ID && end < h.Offset || a.askedID == h.Former && h.Former != "" && end <= h.FormerEnd
+
 	// second_repl_offset is the first byte of the new history
 	for _, theirs := range []historyEnd{{fields["master_replid"], end}, {fields["master_replid2"], max(former, 1) - 1}} {
 		for _, ours := range []historyEnd{{h.ID, h.Offset}, {h.Former, h.FormerEnd}} {

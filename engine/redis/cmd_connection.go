@@ -183,7 +183,7 @@ func (c *client) hello() {
 		c.BulkString("standalone")
 	}
 	c.BulkString("role")
-	if c.e.repl.Replica.Following.Load() {
+	if !c.e.repl.Replica.Leads() {
 		c.BulkString("replica")
 	} else {
 		c.BulkString("master")

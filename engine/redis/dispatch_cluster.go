@@ -84,7 +84,7 @@ func (c *client) findSlot(cmd *command.Row) error {
 // yet makes its clients retry.
 func (c *client) refuseOnClusterReplica(cmd *command.Row) error {
 	r := c.e.cluster.Routes.Load()
-	if r.IsPrimary && c.has(cmd, command.Write) {
+	if r.IsPrimary && c.has(cmd, command.Write) && !c.e.repl.Global.ReadOnly() {
 		return command.ErrClusterDown
 	}
 	return c.refuseOnReplica(cmd)

@@ -46,6 +46,19 @@ func (l *Log) Recall(t *Tracker, tail *Tail) {
 	}
 }
 
+// RecallEarlier is Recall for files of the history, which the tracker has seen in order. It returns false
+// unless they end where the known files begin.
+func (l *Log) RecallEarlier(t *Tracker) bool {
+	history := l.changes.History()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if n := len(t.parts); n > 0 && t.parts[n-1].to == l.parts[0].from && history.Has(t.id, l.parts[0].from) {
+		l.parts = append(t.parts, l.parts...)
+		return true
+	}
+	return false
+}
+
 // remember takes note of where a group has gone, if that is far enough from the last. out is held.
 func (l *Log) remember(pos uint64, offset int64) {
 	if l.noted >= 0 && offset < l.noted+l.step {

@@ -20,6 +20,7 @@ func (a *appendOnly) keep() {
 	for _, name := range []string{"auto-aof-rewrite-percentage", "auto-aof-rewrite-min-size"} {
 		a.e.settings.OnChange(name, func(string) { a.e.store.Wake() })
 	}
+	a.recallHistory()
 	a.ring()
 	for {
 		ticked, limit := false, core.IdleTick

@@ -306,8 +306,9 @@ func (a *appendOnly) oldFiles() (old []aof.Entry) {
 		return nil
 	}
 	l, keep := a.log.Load(), time.Duration(a.history.Int())*time.Second
+	retained := a.retainedIncrements()
 	for _, f := range a.manifest.History {
-		if (keep == 0 || time.Since(a.replaced[f.Name]) >= keep) && (l == nil || !l.Needed(f.Name)) {
+		if !slices.Contains(retained, f.Name) && (keep == 0 || time.Since(a.replaced[f.Name]) >= keep) && (l == nil || !l.Needed(f.Name)) {
 			old = append(old, f)
 		}
 	}
@@ -320,7 +321,7 @@ func (a *appendOnly) ages(m *aof.Manifest) {
 	defer a.mu.Unlock()
 	for _, f := range m.History {
 		if info, err := a.e.Files.Stat(a.path(f.Name)); err == nil {
-			a.replaced[f.Name] = info.ModTime()
+			a.replaced[f.Name], a.sizes[f.Name] = info.ModTime(), info.Size()
 		}
 	}
 }

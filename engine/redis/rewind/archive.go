@@ -119,6 +119,11 @@ func baseOf(b *aof.Entry) []aof.Entry {
 // history takes the old files of a manifest apart into generations. This server lists them as they came to be, each base before its increments; Redis lists the
 // youngest generation first and its base last. false for another order.
 func history(list []aof.Entry) (lists [][]aof.Entry, ok bool) {
+	if n := len(list); n > 0 && !isBase(list[n-1]) { // global-log-size keeps increments whose base has been removed
+		for len(list) > 0 && !isBase(list[0]) {
+			list = list[1:]
+		}
+	}
 	if len(list) == 0 {
 		return nil, true
 	}

@@ -362,6 +362,7 @@ func cmdCLUSTERRESET(c Request) error {
 	switch {
 	case len(c.Args) > 3 || len(c.Args) == 3 && !hard && !command.EqualFold(c.Args[2], "soft"):
 		return command.ErrSyntax
+	case c.node.repl.Replica.IsHead() && r.Shard != nil && r.Shard.Empty(): // other shards have taken over its keys
 	case (r.IsPrimary || r.Shard == nil && !c.node.repl.Replica.Following.Load()) && c.node.repl.HasKeys():
 		return errResetKeys
 	}

@@ -290,12 +290,12 @@ func (n *Node) reset(hard bool) error {
 // standAlone calls leave and waits until that has made this node a primary. If it was a replica, its data belongs to
 // its former primary and is flushed.
 func (n *Node) standAlone(leave func() error) error {
-	follows := n.repl.Replica.Following.Load()
+	follows := n.repl.Replica.Following.Load() && !n.repl.Global.ReadOnly() // the data of a head must match its offset
 	if err := leave(); err != nil {
 		return err
 	}
 	if err := n.until(func(r *Routes) bool {
-		return r.IsPrimary && r.Shard.Group.Primary != "" && !n.repl.Replica.Following.Load()
+		return r.IsPrimary && r.Shard.Group.Primary != "" && n.repl.Replica.Leads()
 	}); err != nil || !follows {
 		return err
 	}

@@ -80,6 +80,7 @@ func (m *Migrations) isImporting(slot int) bool {
 func (m *Migrations) hide() {
 	hidden := m.importing()
 	hidden.Join(&m.obsolete)
+	hidden.Join(new(m.node.foreignSlots()))
 	if hidden == (core.Slots{}) {
 		m.node.store.SetAside(nil)
 		return
@@ -227,6 +228,7 @@ func (m *Migrations) stillObsolete() bool {
 }
 
 // NextSlot selects the next obsolete slot that has keys. If there is none it returns false, and RemoveObsolete exits.
+// Slots that another region may still serve from this shard stay obsolete and hidden until SlotsReleased.
 func (m *Migrations) NextSlot() bool {
 	m.Mu.Lock()
 	defer m.Mu.Unlock()
@@ -234,13 +236,19 @@ func (m *Migrations) NextSlot() bool {
 	if m.awaited != NoSlot {
 		from = m.awaited
 	}
+	var waiting core.Slots
+	held := m.node.repl.Global.HeldSlots()
 	for i := range core.SlotCount {
-		if slot := (from + i) % core.SlotCount; m.obsolete.Has(slot) && m.node.store.InSlot(slot) > 0 && m.mayRemove() {
+		switch slot := (from + i) % core.SlotCount; {
+		case !m.obsolete.Has(slot) || m.node.store.InSlot(slot) == 0 || !m.mayRemove():
+		case held.Has(slot):
+			waiting.Add(slot, slot)
+		default:
 			m.Current = slot
 			return true
 		}
 	}
-	m.obsolete, m.Removing, m.Current = core.Slots{}, false, NoSlot
+	m.obsolete, m.Removing, m.Current = waiting, false, NoSlot
 	m.hide()
 	return false
 }

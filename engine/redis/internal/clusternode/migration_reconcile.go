@@ -18,6 +18,7 @@ func (m *Migrations) reconcile(s *cluster.State) {
 	if !n.knowsProcess(s) {
 		return
 	}
+	m.updateHidden()
 	self := n.self()
 	for i := range s.Moves {
 		move := &s.Moves[i]

@@ -334,7 +334,7 @@ func (n *Node) recheckLeaseWait(late bool) {
 		return
 	}
 	alert, r := n.alert.Load(), n.Routes.Load()
-	over := r.Shard != nil && !r.Stale && !r.IsPrimary
+	over := r.Shard != nil && !r.Stale && (!r.IsPrimary || n.repl.Replica.IsHead())
 	if alert&command.AlertReplica == 0 {
 		over = !n.repl.Group.Unleased(alert)
 	}

@@ -93,7 +93,7 @@ func cmdFAILOVER(c Request) error {
 	if err := w.read(c.Args[1:]); err != nil {
 		return err
 	}
-	links := c.mgr.Primary.links()
+	links := c.mgr.Primary.localLinks()
 	_, _, follows := c.mgr.Replica.PrimaryAddr()
 	switch {
 	case h.InProgress():
@@ -261,9 +261,10 @@ func (mgr *Manager) awaitCandidate(w failoverOptions) (l *ReplicaLink, why strin
 	}
 }
 
-// pauseWrites pauses or resumes all changes to the data, including expiry. After a pause, it returns once running
-// writes have finished.
+// pauseWrites pauses or resumes all changes to the data, including expiry and the stream of another region. After a
+// pause, it returns once running writes have finished.
 func (mgr *Manager) pauseWrites(on bool) {
+	mgr.Global.suspend(on)
 	if mgr.host.PauseWrites(on); !on {
 		return
 	}

@@ -49,7 +49,7 @@ func (c Request) startSync(from syncRequest) error {
 		if fault := mgr.Replica.Fault(); fault != "" {
 			return command.ReplyError("ERR this replica cannot be promoted: " + fault)
 		}
-	} else if err := mgr.checkCanSync(c.handshake.restore); err != nil {
+	} else if err := mgr.checkCanSync(&c.handshake); err != nil {
 		return err
 	}
 	if len(c.W.Out) > 0 || c.Conn.Stats().OutPending > 0 {
@@ -72,12 +72,14 @@ func (c Request) startSync(from syncRequest) error {
 
 // checkCanSync returns an error if a sync cannot be served now; replicas retry later. A replica whose link is down
 // serves only its own primary, when that recovers lost data.
-func (mgr *Manager) checkCanSync(restore bool) error {
+func (mgr *Manager) checkCanSync(h *Handshake) error {
 	switch {
 	case mgr.Primary.Failover.InProgress():
 		return errHandingOver
-	case !mgr.Replica.canServeSync() && !restore:
+	case !mgr.Replica.canServeSync() && !h.restore:
 		return errNoPrimaryLink
+	case h.region != "":
+		return mgr.Global.checkUpstream(h.epoch)
 	}
 	return nil
 }
@@ -120,7 +122,7 @@ func (r *Primary) admit(l *ReplicaLink, from syncRequest) error {
 	}
 	r.stream.Lock()
 	defer r.stream.Unlock()
-	if err := mgr.checkCanSync(l.Handshake.restore); err != nil {
+	if err := mgr.checkCanSync(&l.Handshake); err != nil {
 		return err
 	}
 	known := mgr.Changes.isComplete()

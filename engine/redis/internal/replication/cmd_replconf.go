@@ -25,6 +25,9 @@ type Handshake struct {
 	versioned bool // announced a version, as Valkey does since 8.0
 	redis8    bool // announced a capability introduced in Redis 8.0
 
+	region string // it is the head of this secondary region; "" for a replica
+	epoch  int64  // its global-epoch
+
 	restore bool // it is this server's own primary, recovering lost data
 
 	rdbOnly             bool // requests a snapshot without the stream
@@ -61,6 +64,8 @@ func cmdREPLCONF(c Request) error {
 			major, _, _ := strings.Cut(string(v), ".")
 			n, _ := strconv.Atoi(major)
 			c.handshake.valkey, c.handshake.versioned = n >= 9 && !c.handshake.timed, true
+		case command.EqualFold(name, "global"):
+			return c.serveRegion(v)
 		case command.EqualFold(name, "ack"):
 			return c.acknowledge(args)
 		case command.EqualFold(name, "getack"):

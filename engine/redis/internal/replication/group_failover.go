@@ -45,7 +45,7 @@ func cmdGroupFAILOVER(c Request) error {
 		return s.Err
 	case m == nil:
 		return errNoQuorum
-	case c.mgr.Replica.Following.Load():
+	case !c.mgr.Replica.Leads():
 		return errFailoverReplica
 	case to != "" && !slices.ContainsFunc(m.State().Members, func(o group.Member) bool { return !o.Arbiter && o.ID != m.ID() && o.Address() == to }):
 		return errFailoverTarget
@@ -82,7 +82,7 @@ func (mgr *Manager) HandOver(to string, timeout time.Duration, force func() erro
 		return err
 	}
 	// Keep the pause until the demotion: a key that expired here before it would fork the history.
-	for since := time.Now(); !mgr.Replica.Following.Load() && time.Since(since) < demotionTimeout; {
+	for since := time.Now(); mgr.Replica.Leads() && time.Since(since) < demotionTimeout; {
 		time.Sleep(time.Millisecond)
 	}
 	mgr.log.Info("Another server is the primary of the group", "writes waited", time.Since(begin).Round(time.Millisecond).String())

@@ -14,7 +14,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/stat"
 )
 
-var ReplicationRows = []infoRow{
+var ReplicationRows = append([]infoRow{
 	stat.Text("role", func(r *Report) any {
 		if r.link() != nil || r.mgr.Replica.undecided() {
 			return "slave"
@@ -94,7 +94,7 @@ var ReplicationRows = []infoRow{
 		return r.stream().end - r.stream().kept + 1
 	}),
 	stat.Gauge("repl_backlog_histlen", "Bytes in the replication backlog.", "repl_backlog_history_bytes", func(r *Report) any { return r.stream().kept }),
-}
+}, globalRows...)
 
 // linkStats describes a replica's link to its primary.
 type linkStats struct {
@@ -157,7 +157,7 @@ func (f *Replica) stats() *linkStats {
 	f.mu.Lock()
 	l, discarded := f.link, f.discarded
 	f.mu.Unlock()
-	if l == nil {
+	if l == nil || l.upstream != nil {
 		return nil
 	}
 	stage, conn := l.stage(), l.conn.Load()
@@ -223,7 +223,7 @@ func (r *Report) ToReplicas() (sum int64) {
 }
 
 func (r *Primary) stats() (list []ReplicaStats) {
-	for _, l := range r.links() {
+	for _, l := range r.localLinks() {
 		phase := l.Phase.Load()
 		st := l.conn.Stats()
 		f := ReplicaStats{ip: l.address(), port: l.Handshake.Port, state: phaseNames[phase], offset: l.AckedOffset(), pending: int64(st.OutPending), sent: st.BytesOut, behind: l.replicationLag()}
@@ -265,6 +265,7 @@ func (f ReplicaStats) Labels() []stat.Label {
 // Report holds what one INFO reply is made from. Each part is read once, when the first row needs it.
 type Report struct {
 	mgr      *Manager
+	global   *globalConfig     // read first, so that the offsets are no older than the role
 	link     func() *linkStats // nil on a primary
 	stream   func() streamStats
 	Replicas func() []ReplicaStats
@@ -274,7 +275,7 @@ type infoRow = stat.Row[*Report]
 
 // NewReport returns a report whose parts are read on demand.
 func (mgr *Manager) NewReport() *Report {
-	return &Report{mgr, sync.OnceValue(mgr.Replica.stats), sync.OnceValue(mgr.streamStats), sync.OnceValue(mgr.Primary.stats)}
+	return &Report{mgr, mgr.Global.applied.Load(), sync.OnceValue(mgr.Replica.stats), sync.OnceValue(mgr.streamStats), sync.OnceValue(mgr.Primary.stats)}
 }
 
 // Name returns the address that identifies the replica in metrics.

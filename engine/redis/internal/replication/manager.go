@@ -3,7 +3,8 @@
 //
 // The files primary*.go serve replicas: Primary has a ReplicaLink for each. The files replica*.go follow a primary:
 // Replica changes the server's role and owns the primaryLink. A replica with replicas of its own uses both. The files
-// group*.go apply the decisions of package group: roles, the lease and the reply barrier.
+// group*.go apply the decisions of package group: roles, the lease and the reply barrier. The files global*.go
+// replicate between the regions of a global datastore.
 //
 // Lock order: Replica.changing, Replica.Step, Primary.stream, the store, Primary.Mu, the change log, connections.
 package replication
@@ -19,6 +20,7 @@ import (
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/cluster"
 	"github.com/cachesrv/cachesrv/engine/group/member"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/snapshot"
@@ -76,6 +78,12 @@ type Cluster interface {
 	ReplicatesFormer() bool
 	// TakeOver makes the node the primary in place of that server.
 	TakeOver() error
+	// OwnSlots returns the slots of the node's shard. It takes no lock.
+	OwnSlots() core.Slots
+	// TakeSlots assigns slots to the node's shard, and returns when that is committed.
+	TakeSlots(slots cluster.Ranges) error
+	// SlotsReleased is called when Global.HeldSlots has changed.
+	SlotsReleased()
 }
 
 // Client is the engine's side of a connection that sends replication commands.
@@ -129,6 +137,7 @@ type Manager struct {
 	Origin    snapshot.Origin // of the data that was loaded
 	Primary   Primary
 	Group     Group
+	Global    Global
 	LocalKeys LocalKeys
 
 	// ShutdownDeadline is when a shutdown stops waiting for replicas, in Unix milliseconds; 0 if none is waiting.
@@ -141,11 +150,13 @@ func (mgr *Manager) Init(host Host, s *command.Server, data *persistence.Engine,
 	mgr.shared, mgr.store, mgr.settings, mgr.log = s, s.Store, s.Settings, s.Log
 	mgr.Replica = newReplica(mgr)
 	mgr.Changes.init(mgr)
+	mgr.Global.init(mgr)
 }
 
 // Start applies the settings and subscribes to their changes.
 func (mgr *Manager) Start() error {
 	mgr.Primary.init(mgr)
+	mgr.Global.followSettings()
 	return mgr.Group.init(mgr)
 }
 

@@ -34,6 +34,7 @@ type Primary struct {
 	wake         chan struct{} // wakes syncAll
 	good         atomic.Int64  // replicas that count for min-replicas-to-write
 	ackRequested atomic.Uint64 // offset of the last GETACK in the stream
+	spooled      atomic.Int64  // numbers the temporary files of full syncs
 	pinged       time.Time     // owned by run
 	Stats        SyncStats
 	savedList    string        // content of the replica list in the data directory; owned by run
@@ -119,7 +120,7 @@ func (r *Primary) activate() bool {
 // a full sync.
 func (r *Primary) stopIfIdle() (ended bool) {
 	ttl := time.Duration(r.mgr.settings.Int("repl-backlog-ttl")) * time.Second
-	if _, _, follows := r.mgr.Replica.PrimaryAddr(); ttl == 0 || follows || !r.stream.TryLock() {
+	if _, _, follows := r.mgr.Replica.PrimaryAddr(); ttl == 0 || follows || r.mgr.Global.config.Load().member() || !r.stream.TryLock() {
 		return false
 	}
 	defer r.stream.Unlock()
@@ -194,16 +195,21 @@ func (r *Primary) tick() {
 	r.saveList()
 }
 
-// links returns a copy of the list of replicas.
+// links returns a copy of the list of replicas, including the links of other regions.
 func (r *Primary) links() []*ReplicaLink {
 	r.Mu.Lock()
 	defer r.Mu.Unlock()
 	return slices.Clone(r.List)
 }
 
-// Online returns the replicas that have completed their sync and receive the stream, as ROLE lists them.
+// localLinks returns the replicas in this region.
+func (r *Primary) localLinks() []*ReplicaLink {
+	return slices.DeleteFunc(r.links(), (*ReplicaLink).remote)
+}
+
+// Online returns the local replicas that have completed their sync and receive the stream, as ROLE lists them.
 func (r *Primary) Online() []*ReplicaLink {
-	return slices.DeleteFunc(r.links(), func(l *ReplicaLink) bool { return l.Phase.Load() != PhaseOnline })
+	return slices.DeleteFunc(r.localLinks(), func(l *ReplicaLink) bool { return l.Phase.Load() != PhaseOnline })
 }
 
 // Add registers a replica. It returns false if the replica has already disconnected, since it would never be removed.

@@ -31,7 +31,7 @@ func (r *Primary) CountAcks(pos uint64, synced bool) (n int64) {
 	r.Mu.Lock()
 	defer r.Mu.Unlock()
 	for _, l := range r.List {
-		if l.Phase.Load() != PhaseOnline {
+		if l.Phase.Load() != PhaseOnline || l.remote() {
 			continue
 		}
 		if reader := l.Reader.Load(); synced && reader.Synced() >= pos || !synced && reader.Written() >= pos {

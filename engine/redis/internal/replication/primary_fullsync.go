@@ -10,10 +10,11 @@ import (
 	"io"
 	"os"
 	"slices"
-	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/cachesrv/cachesrv/core/vfs"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/snapshot"
 	"github.com/cachesrv/cachesrv/engine/redis/persistence"
@@ -133,7 +134,7 @@ func (r *Primary) nextSync() (left time.Duration, any bool) {
 // servers counts the connected replicas, excluding backup tools, which announce no port. Mu is held.
 func (r *Primary) servers() (n int) {
 	for _, l := range r.List {
-		if l.Handshake.Port != 0 && !l.conn.Killed() {
+		if l.Handshake.Port != 0 && !l.remote() && !l.conn.Killed() {
 			n++
 		}
 	}
@@ -160,10 +161,11 @@ type syncForm struct {
 	viaFile             bool // via a file: the replica needs the length, or repl-diskless-sync is off
 	filtered, functions bool // see Handshake
 	dialect             dialect
+	region              string // see Handshake
 }
 
 func (r *Primary) form(l *ReplicaLink) syncForm {
-	return syncForm{!l.Handshake.eofMark || !r.mgr.settings.Bool("repl-diskless-sync"), l.Handshake.filtered, l.Handshake.functions, l.dialect}
+	return syncForm{l.remote() || !l.Handshake.eofMark || !r.mgr.settings.Bool("repl-diskless-sync"), l.Handshake.filtered, l.Handshake.functions, l.dialect, l.Handshake.region}
 }
 
 // sync sends one snapshot to all replicas that wait for the same form.
@@ -184,16 +186,27 @@ func (r *Primary) sync() error {
 		p.to = r.waiting(form)
 		r.Mu.Unlock()
 	}
+	p.finish(err)
+	return err
+}
+
+// finish disconnects the recipients after an error, or starts the stream of those that send no ACK for it.
+func (p *syncPass) finish(err error) {
 	for _, l := range p.to {
 		switch {
 		case err != nil:
 			l.conn.Kill(err.Error())
-		case form.viaFile:
-			r.mgr.log.Info("Synchronization with replica succeeded", "replica", l.name())
+		case p.form.viaFile:
+			p.r.mgr.log.Info("Synchronization with replica succeeded", "replica", l.name())
 			l.online()
 		}
 	}
-	return err
+}
+
+func (p *syncPass) closeWriters() {
+	for _, l := range p.to {
+		l.bulk.Close()
+	}
 }
 
 // waiting returns the replicas that a pass with this form serves. Mu is held.
@@ -220,7 +233,7 @@ type syncPass struct {
 func (p *syncPass) begin() {
 	mgr := p.r.mgr
 	history := mgr.Changes.History()
-	if _, _, follows := mgr.Replica.PrimaryAddr(); !follows || !history.Foreign { // this server generates the stream from here on
+	if _, _, follows := mgr.Replica.PrimaryAddr(); !mgr.Replica.IsHead() && (!follows || !history.Foreign) { // this server generates the stream from here on
 		mgr.Changes.Reselect()
 	}
 	end, id := mgr.Changes.End(), history.ID
@@ -256,11 +269,10 @@ func (p *syncPass) begin() {
 
 // send writes the snapshot to the replicas, via a file if they need its length in advance.
 func (p *syncPass) send() error {
-	defer func() {
-		for _, l := range p.to {
-			l.bulk.Close()
-		}
-	}()
+	defer p.closeWriters()
+	if p.form.region != "" {
+		return p.sendToRegion()
+	}
 	if p.form.viaFile {
 		return p.sendFile()
 	}
@@ -313,18 +325,44 @@ func (p *syncPass) sendFile() error {
 
 // sendViaFile runs write on a temporary file, then sends the file prefixed with its length.
 func (mgr *Manager) sendViaFile(write func(io.Writer) error, to io.Writer) error {
-	name := mgr.data.DataFile("temp-send-" + strconv.Itoa(os.Getpid()) + ".rdb")
-	f, err := mgr.data.Files.Open(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
+	f, remove, err := mgr.spool(write)
 	if err != nil {
 		return err
 	}
-	defer func() {
+	defer remove()
+	return sendSpooled(f, to)
+}
+
+// spool runs write on a temporary file. Unless it fails, the caller must call remove.
+func (mgr *Manager) spool(write func(io.Writer) error) (_ vfs.File, remove func(), err error) {
+	name := mgr.data.DataFile(fmt.Sprintf("temp-send-%d-%d.rdb", os.Getpid(), mgr.Primary.spooled.Add(1)))
+	f, err := mgr.data.Files.Open(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return nil, nil, err
+	}
+	remove = func() {
 		_ = f.Close()
 		_ = mgr.data.Files.Remove(name)
-	}()
-	if err := write(f); err != nil {
-		return err
 	}
+	if err := engine.Catch("snapshot for a replica", mgr.log, func() error { return write(f) }); err != nil {
+		remove()
+		return nil, nil, err
+	}
+	return f, remove, nil
+}
+
+// removeSpooled removes the temporary files that an earlier process of a member has left. Its directory is its own.
+func (mgr *Manager) removeSpooled() {
+	entries, _ := mgr.data.Files.ReadDir(mgr.settings.Get("dir")) // a directory that cannot be read has none to remove
+	for _, entry := range entries {
+		if name := entry.Name(); strings.HasPrefix(name, "temp-send-") && mgr.data.Files.Remove(mgr.data.DataFile(name)) == nil {
+			mgr.log.Info("Removed the temporary file of an incomplete full sync", "file", name)
+		}
+	}
+}
+
+// sendSpooled sends a file prefixed with its length.
+func sendSpooled(f vfs.File, to io.Writer) error {
 	size, err := f.Size()
 	if err != nil {
 		return err

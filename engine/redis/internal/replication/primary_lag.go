@@ -11,8 +11,9 @@ import (
 // streamTimes records when the stream reached its offsets, on the engine's clock. It is fed when changes are sent to
 // replicas and once a second, so recording a change does not read the clock.
 type streamTimes struct {
-	mu      sync.Mutex // guards samples; a leaf
+	mu      sync.Mutex // guards the fields below; a leaf
 	samples []streamTime
+	first   uint64 // the offset of the first sample; when earlier bytes were written is unknown
 }
 
 // streamTime records the approximate write time of the bytes between the previous sample and end.
@@ -39,6 +40,8 @@ func (t *streamTimes) note(end uint64, now time.Duration) {
 			last.end = end
 			return
 		}
+	} else {
+		t.first = end
 	}
 	if len(t.samples) >= maxLagSamples {
 		t.thin(now)
@@ -75,6 +78,22 @@ func (t *streamTimes) after(offset uint64) (at time.Duration, ok bool) {
 		return 0, false
 	}
 	return t.samples[i].at, true
+}
+
+// age returns how long ago the first byte after an offset was written: 0 if the stream ends there, and a negative value
+// if that was before the first sample.
+func (t *streamTimes) age(offset, end uint64, now time.Duration) time.Duration {
+	t.note(end, now)
+	t.mu.Lock()
+	known := offset >= t.first
+	t.mu.Unlock()
+	switch at, behind := t.after(offset); {
+	case !behind:
+		return 0
+	case known:
+		return max(now-at, 0)
+	}
+	return -1
 }
 
 // ackOverdue is the time after which a replica, which acknowledges once a second, is considered stalled.

@@ -34,6 +34,7 @@ type ReplicaLink struct {
 	Phase       atomic.Int32
 	mode        atomic.Int32
 	posted      atomic.Bool  // pump is scheduled
+	holding     atomic.Bool  // it waits for local replicas: see hold
 	Acked       atomic.Int64 // time of the last ACK, on the engine's clock
 	ackCount    atomic.Int64 // number of ACKs
 	bytesIn     int64        // bytes received as of the last checkTimeout
@@ -78,8 +79,11 @@ func newReplicaLink(c Request) *ReplicaLink {
 	return l
 }
 
-// address returns the replica's announced address, or else that of its connection.
+// address returns the replica's announced address, or else that of its connection. A region has only its name.
 func (l *ReplicaLink) address() string {
+	if l.remote() {
+		return l.Handshake.region
+	}
 	if l.Handshake.address != "" {
 		return l.Handshake.address
 	}
@@ -138,7 +142,7 @@ func (l *ReplicaLink) online() {
 
 // wakeUp schedules pump on the connection's event loop. It is called under the change log's lock.
 func (l *ReplicaLink) wakeUp() {
-	if l.mode.Load() == modeLive && l.posted.CompareAndSwap(false, true) {
+	if l.mode.Load() == modeLive && !l.holding.Load() && l.posted.CompareAndSwap(false, true) {
 		l.conn.Post(l.run)
 	}
 }
@@ -149,6 +153,7 @@ func (l *ReplicaLink) pump(w *engine.Worker) {
 	if l.mode.Load() != modeLive {
 		return
 	}
+	limit, byReplica := l.sendLimit()
 	l.use.Lock()
 	defer l.use.Unlock()
 	if l.ended {
@@ -161,7 +166,10 @@ func (l *ReplicaLink) pump(w *engine.Worker) {
 			l.wakeUp() // yield to the other connections of this loop
 			return
 		}
-		b, held := reader.NextHeld(l.sent + PumpPiece)
+		b, held := reader.NextHeld(min(l.sent+PumpPiece, limit))
+		if held && b == nil && l.remote() {
+			l.hold(byReplica)
+		}
 		if far = !held; held && b == nil || !l.understands(b) {
 			return
 		}
@@ -207,6 +215,7 @@ func (l *ReplicaLink) catchUp() {
 
 // next returns the next part of the stream as a message that the caller releases. It is nil with caughtUp or an error.
 func (l *ReplicaLink) next() (m *engine.Message, caughtUp bool, err error) {
+	limit, _ := l.sendLimit()
 	l.use.Lock()
 	defer l.use.Unlock()
 	if l.ended {
@@ -215,7 +224,7 @@ func (l *ReplicaLink) next() (m *engine.Message, caughtUp bool, err error) {
 	if l.mgr.Changes.End()-l.sent < caughtUpBytes && l.Reader.Load().Held() {
 		return nil, true, nil
 	}
-	some, err := l.Reader.Load().Next(l.sent + PumpPiece)
+	some, err := l.Reader.Load().Next(min(l.sent+PumpPiece, limit))
 	if !l.understands(some) {
 		return nil, false, engine.ErrGone
 	}

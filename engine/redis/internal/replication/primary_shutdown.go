@@ -20,7 +20,7 @@ func (r *Primary) behind(end uint64) (list []*ReplicaLink) {
 
 // AwaitReplicas waits up to shutdown-timeout for the replicas to catch up. The caller has paused writes.
 func (mgr *Manager) AwaitReplicas(ctx context.Context) {
-	if _, _, follows := mgr.Replica.PrimaryAddr(); follows || len(mgr.Primary.Online()) == 0 {
+	if mgr.Replica.Following.Load() || len(mgr.Primary.Online()) == 0 {
 		return // no replicas, or the stream comes from another primary
 	}
 	end := mgr.Changes.End()

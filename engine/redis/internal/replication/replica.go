@@ -28,12 +28,14 @@ type Replica struct {
 	serveStale *config.Value
 	inSync     atomic.Bool
 	Following  atomic.Bool
+	head       atomic.Bool // it follows, but is the primary of its region: see Global
 
 	// Step is held while a part of the stream is applied and appended to the change log, and while a snapshot starts,
 	// so that the snapshot matches one offset. It is taken outside the store, before every lock except changing.
 	Step sync.Mutex
 
-	changing sync.Mutex // held during a role change; taken outside the store, before every other lock
+	changing  sync.Mutex      // held during a role change; taken outside the store, before every other lock
+	linkEnded <-chan struct{} // closed when the goroutine of the latest link has exited; guarded by changing
 
 	mu        sync.Mutex   // guards the fields below; a leaf
 	link      *primaryLink // nil on a writable primary; an ended link stays until it is replaced or the promotion is complete
@@ -53,11 +55,11 @@ func newReplica(mgr *Manager) *Replica {
 	return f
 }
 
-// PrimaryAddr returns the address of this server's primary; ok is false on a primary.
+// PrimaryAddr returns the address of this server's primary; ok is false on a primary, and on a head.
 func (f *Replica) PrimaryAddr() (host string, port int, ok bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.link == nil {
+	if f.link == nil || f.link.upstream != nil {
 		return "", 0, false
 	}
 	return f.link.host, f.link.port, true
@@ -66,7 +68,7 @@ func (f *Replica) PrimaryAddr() (host string, port int, ok bool) {
 // undecided reports whether the server is a group member that has not been promoted, even if it has no primary yet. It
 // accepts no writes, so clients that discover the primary must not mistake it for one. A cluster primary keeps its role
 // while it is partitioned, as in Redis.
-func (f *Replica) undecided() bool { return f.mgr.Group.On && !f.mgr.clustered() && f.Following.Load() }
+func (f *Replica) undecided() bool { return f.mgr.Group.On && !f.mgr.clustered() && !f.Leads() }
 
 // Switching reports whether the server is about to change its primary or be promoted.
 func (f *Replica) Switching() bool {
@@ -75,8 +77,16 @@ func (f *Replica) Switching() bool {
 	return f.link != nil && f.link.over()
 }
 
-// canServeSync reports whether this server is a primary or in sync with one. Only then may others sync from it.
-func (f *Replica) canServeSync() bool { return !f.Following.Load() || f.inSync.Load() }
+// canServeSync reports whether this server is a primary or in sync with one. Only then may others sync from it. A head
+// needs no link for that, but must not be about to replace its data.
+func (f *Replica) canServeSync() bool {
+	if !f.head.Load() {
+		return !f.Following.Load() || f.inSync.Load()
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.diverged == "" && (f.link == nil || !f.link.receiving.Load())
+}
 
 // state returns the link state for ROLE ("connect", "connecting", "sync", "connected") and the replication offset,
 // which is -1 unless connected.
@@ -117,22 +127,34 @@ func (f *Replica) follow(l *primaryLink, ordered bool) error {
 	f.changing.Lock()
 	defer f.changing.Unlock()
 	mgr := f.mgr
-	l.mgr, l.f, l.quit, l.ended = mgr, f, make(chan struct{}), make(chan struct{})
-	l.before = f.disconnect()
+	f.disconnect()
 	if !f.Following.Load() {
 		f.Demote()
 		mgr.host.RoleChanged()
 	}
+	f.head.Store(false)
+	mgr.Global.dropLinks("this server is no longer the primary of its shard")
+	mgr.settings.Note("replicaof", l.host+" "+strconv.Itoa(l.port))
+	return f.startLink(l, ordered)
+}
+
+// startLink replaces the link, which has been ended. changing is held.
+func (f *Replica) startLink(l *primaryLink, ordered bool) error {
+	mgr := f.mgr
+	l.mgr, l.f, l.quit, l.ended = mgr, f, make(chan struct{}), make(chan struct{})
+	l.before, f.linkEnded = f.linkEnded, l.ended
 	l.own = f.inherits() && !mgr.Changes.History().Foreign
 	f.mu.Lock()
 	f.requested = ordered
 	l.since.Store(time.Now().UnixNano())
 	f.link = l
 	f.mu.Unlock()
-	mgr.settings.Note("replicaof", l.host+" "+strconv.Itoa(l.port))
 	if !mgr.data.Start("link to the primary", l.run) {
 		close(l.ended)
 		return engine.ErrStopped
+	}
+	if l.upstream != nil {
+		mgr.data.Start("probes of the primary region", l.probe)
 	}
 	return nil
 }
@@ -151,27 +173,33 @@ func (f *Replica) Demote() {
 	mgr.host.Demoted()
 }
 
-// disconnect ends the current link, so that no more of its stream is applied. ended is closed when its goroutine has
-// exited. The caller replaces or clears the link.
-func (f *Replica) disconnect() (ended <-chan struct{}) {
+// disconnect ends the current link, so that no more of its stream is applied. The caller replaces or clears the link.
+func (f *Replica) disconnect() {
 	f.mu.Lock()
 	l := f.link
 	f.mu.Unlock()
 	f.inSync.Store(false)
 	if l == nil {
-		return nil
+		return
 	}
 	l.end()
 	f.Step.Lock() // wait for the part of the stream that is being applied
 	defer f.Step.Unlock()
-	return l.ended
 }
 
 // Promote implements REPLICAOF NO ONE. When it returns, the change log has its new history. The data is unchanged, even
-// if the last transaction of the stream is incomplete.
+// if the last transaction of the stream is incomplete. In a region that refuses writes, the server becomes a head.
 func (f *Replica) Promote() error {
 	f.changing.Lock()
 	defer f.changing.Unlock()
+	return f.lead()
+}
+
+// lead is Promote with changing held.
+func (f *Replica) lead() error {
+	if f.mgr.Global.ReadOnly() {
+		return f.becomeHead()
+	}
 	if !f.Following.Load() {
 		return nil
 	}
@@ -190,6 +218,7 @@ func (f *Replica) Promote() error {
 	mgr.Changes.Hush(changelog.Following, false)
 	mgr.host.RoleChanged()
 	mgr.alert.And(^command.AlertReplica)
+	f.head.Store(false)
 	f.mu.Lock()
 	f.link = nil // once INFO reports a primary, writes must succeed
 	f.diverged = ""
@@ -226,7 +255,9 @@ func (f *Replica) isRequested() bool {
 }
 
 // Stale reports whether the data may be stale and must not be served.
-func (f *Replica) Stale() bool { return !f.inSync.Load() && !f.serveStale.Bool() }
+func (f *Replica) Stale() bool {
+	return !f.inSync.Load() && !f.serveStale.Bool() && (!f.head.Load() || f.mgr.Global.config.Load().role != roleFenced)
+}
 
 // RefuseScript returns the error, if any, with which a replica rejects a script that declares flags. writes is set if
 // the flags allow writes.

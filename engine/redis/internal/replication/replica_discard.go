@@ -24,7 +24,7 @@ const (
 // managed reports whether a group, a cluster or the service chooses this server's primary. No operator has then asked
 // for the data to be replaced.
 func (f *Replica) managed() bool {
-	return f.mgr.Group.On || f.mgr.Group.Leases.Load() || f.mgr.settings.Get("sockets-from") != ""
+	return f.mgr.Group.On || f.mgr.Group.Leases.Load() || f.mgr.settings.Get("sockets-from") != "" || f.mgr.Global.config.Load().member()
 }
 
 // saveUnique saves the data to a file unless the primary is known to have all of it. After an error the data must not
@@ -71,6 +71,9 @@ func (l *primaryLink) trySaveUnique(hello *psync.Hello, a *psync.Answer) error {
 		return err
 	}
 	mgr.log.Warn(message, "file", name, "keys", keys, "id", at.ID, "offset", at.End)
+	if l.upstream != nil {
+		mgr.Global.savedCopy.Store(&name)
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.unique, f.savedAt, f.savedFile = false, at, name

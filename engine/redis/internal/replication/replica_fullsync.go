@@ -216,6 +216,7 @@ func (c *fullSync) install(hello *psync.Hello) error {
 	f.inherit(true)
 	f.repaired()
 	mgr.Primary.times.reset()
+	mgr.Primary.ackRequested.Store(0) // the offset may have fallen
 	c.l.own = false
 	if c.direct {
 		mgr.data.EndLoading()
@@ -231,11 +232,13 @@ func (c *fullSync) allowed(hello *psync.Hello) error {
 	if c.direct || c.loader.Keys.Load() > 0 || c.answer.ID == hello.ID || mgr.settings.Bool("replica-accept-empty") || f.isRequested() {
 		return nil
 	}
-	if mgr.HasKeys() {
-		c.l.tries = max(c.l.tries, 5)
-		return errEmptyPrimary
+	if !mgr.HasKeys() || c.emptyByIntent() {
+		return nil
 	}
-	return nil
+	if c.l.tries = max(c.l.tries, 5); c.l.upstream != nil {
+		return errEmptyUpstream
+	}
+	return errEmptyPrimary
 }
 
 // countDiscarded records and logs how much of a former primary's own history is lost.

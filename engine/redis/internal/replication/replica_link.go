@@ -39,10 +39,11 @@ type primaryLink struct {
 	host string
 	port int
 
-	failover bool        // request the target's promotion; it must continue from this server's data
-	outcome  func(error) // called once with the result of the first attempt; nil: retry until success
-	restore  bool        // the source is a replica from which this server recovers its data
-	own      bool        // this server has been writing the data as a primary
+	upstream *globalConfig // nil unless this is the link of a head to the primary region
+	failover bool          // request the target's promotion; it must continue from this server's data
+	outcome  func(error)   // called once with the result of the first attempt; nil: retry until success
+	restore  bool          // the source is a replica from which this server recovers its data
+	own      bool          // this server has been writing the data as a primary
 
 	before <-chan struct{} // closed when the previous link has ended; nil if there was none
 	quit   chan struct{}
@@ -58,6 +59,7 @@ type primaryLink struct {
 	from      atomic.Int64                // bytes received on the connection before the transfer started
 	receiving atomic.Bool                 // a transfer is in progress
 
+	failure atomic.Pointer[string] // why the last attempt has ended
 	refusal atomic.Pointer[string] // why a full sync from this primary is refused; nil if it is not
 	valkey  bool                   // the last full sync was written by Valkey; owned by the link's goroutine
 	repairs syncBackoff            // full syncs after writes that could not be applied
@@ -122,6 +124,9 @@ func (l *primaryLink) run() {
 		l.enter(stageConnect)
 		l.report(err)
 		backoff := min(minRetryDelay<<min(l.tries, 10), maxRetryDelay)
+		if l.mgr.Global.ReadOnly() && l.refusal.Load() == nil && !errors.Is(err, errEmptyUpstream) && !errors.Is(err, errEmptyPrimary) {
+			backoff = min(backoff, upstreamRetryDelay)
+		}
 		l.tries++
 		select {
 		case <-time.After(max(backoff/2+rand.N(backoff), l.repairDelay())):
@@ -153,6 +158,7 @@ func (l *primaryLink) reportOutcome(err error) {
 // report logs an error, suppressing most repetitions.
 func (l *primaryLink) report(err error) {
 	text := err.Error()
+	l.failure.Store(&text)
 	if errors.Is(err, errReplicaFault) || text == l.lastError && l.tries%32 != 0 {
 		return
 	}
@@ -188,7 +194,7 @@ func (l *primaryLink) endWith() (ctx context.Context, release func()) {
 // connect opens a connection, with TLS if it is configured.
 func (l *primaryLink) connect(ctx context.Context) (net.Conn, error) {
 	conn, err := l.mgr.host.Server().System().Dial(ctx, l.mgr.settings.Get("bind-source-addr"), l.address())
-	if err != nil || !l.mgr.settings.Bool("tls-replication") {
+	if err != nil || l.upstream != nil || !l.mgr.settings.Bool("tls-replication") {
 		return conn, err
 	}
 	secure, err := l.secure(ctx, conn)
@@ -253,14 +259,15 @@ func (l *primaryLink) attempt() error {
 	if m := l.mgr.Group.Present(); m != nil {
 		hello.Address, hello.Port = m.Host(), m.Port() // the address that identifies this server in the group
 	}
+	if l.upstream != nil {
+		hello.User, hello.Password, hello.Alternate = l.upstream.user, l.upstream.password, ""
+	}
 	if l.f.inherits() && (!l.own || log.End() > 0) {
 		hello.ID, hello.Offset, hello.Ask = history.ID, log.End(), l.own || l.f.managed()
 		hello.Former, hello.FormerEnd = history.Former().ID, history.Former().End
 	}
 	hello.Full = l.f.hasDiverged()
-	if l.refusal.Load() != nil { // retry the copy first: the primary need not send its data only to be refused again
-		hello.Proceed = func(a *psync.Answer) error { return l.saveUnique(&hello, a) }
-	}
+	hello.Proceed = func(a *psync.Answer) error { return l.vetPrimary(conn, &hello, a) }
 	a, err := conn.Greet(&hello)
 	if l.failover && err == nil { // the target is promoted even if it requires a full sync; avoid split brain
 		l.reportOutcome(nil)
@@ -320,7 +327,7 @@ type PrimaryConn struct {
 func (f *Replica) Conn() *PrimaryConn {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.link == nil || f.link.stage() != stageConnected {
+	if f.link == nil || f.link.upstream != nil || f.link.stage() != stageConnected {
 		return nil
 	}
 	conn := f.link.conn.Load()

@@ -46,14 +46,16 @@ func (mgr *Manager) StartRole() error {
 	mgr.Replica.FindDiscarded()
 	if !mgr.StartsAsReplica() {
 		mgr.recoverFromReplicas()
-		return nil
+	} else if err := mgr.followAtStart(); err != nil {
+		return err
 	}
-	return mgr.followAtStart()
+	mgr.Global.start()
+	return nil
 }
 
 // StartsAsReplica reports whether the server starts as a replica, so that its data may come from another server.
 func (mgr *Manager) StartsAsReplica() bool {
-	return mgr.settings.Get("replicaof") != "" || mgr.Group.On
+	return mgr.settings.Get("replicaof") != "" || mgr.Group.On || mgr.Global.ReadOnly()
 }
 
 // followAtStart starts replicating from the configured primary, or joins the group, once the data is loaded.
@@ -63,8 +65,9 @@ func (mgr *Manager) followAtStart() error {
 		return mgr.joinGroup()
 	}
 	from := mgr.configuredPrimary("replicaof")
-	if from == nil {
-		return nil
+	if from == nil { // the primary of a region that refuses writes
+		mgr.markRestored(mgr.Origin.Known())
+		return mgr.Replica.Promote()
 	}
 	mgr.markRestored(mgr.Origin.Foreign)
 	return mgr.Replica.follow(from, false)
@@ -72,7 +75,12 @@ func (mgr *Manager) followAtStart() error {
 
 // configuredPrimary returns a link to the server that a setting names, or nil if the setting is empty.
 func (mgr *Manager) configuredPrimary(setting string) *primaryLink {
-	host, text, ok := strings.Cut(mgr.settings.Get(setting), " ")
+	return linkFromSetting(mgr.settings.Get(setting))
+}
+
+// linkFromSetting returns a link to "host port", or nil if the value is empty.
+func linkFromSetting(value string) *primaryLink {
+	host, text, ok := strings.Cut(value, " ")
 	if !ok {
 		return nil
 	}
