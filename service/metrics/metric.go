@@ -131,6 +131,7 @@ var redisRows = append(append(machineRows[:len(machineRows):len(machineRows)], [
 	counter("NetworkBytesOut", unitBytes, "total_net_output_bytes"),
 	{"ReplicationBytes", unitBytes, replicationBytes},
 	{"ReplicationLag", unitSeconds, replicationLag},
+	gauge(globalLagMetric, unitSeconds, GlobalLag),
 	{"MasterLinkHealthStatus", unitCount, func(s *span) float64 {
 		if s.now["role.slave"] == 0 {
 			return none

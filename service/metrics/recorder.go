@@ -89,12 +89,16 @@ func (r *Recorder) Record(now time.Time, list []Reading) error {
 // append stores the row of the minute that ends now. If metrics are named, the others have no value.
 func (r *Recorder) append(now time.Time, n Node, s *span, only ...string) error {
 	rows := rowsOf(n.Memcached)
-	h, values := heading{Node: n}, make([]float64, len(rows))
-	for i, m := range rows {
-		h.Metrics, values[i] = append(h.Metrics, m.name), none
-		if len(only) == 0 || slices.Contains(only, m.name) {
-			values[i] = m.of(s)
+	h, values := heading{Node: n}, make([]float64, 0, len(rows))
+	for _, m := range rows {
+		if _, is := s.now[GlobalLag]; m.name == globalLagMetric && !is {
+			continue
 		}
+		value := none
+		if len(only) == 0 || slices.Contains(only, m.name) {
+			value = m.of(s)
+		}
+		h.Metrics, values = append(h.Metrics, m.name), append(values, value)
 	}
 	return r.store.append(now.Add(-time.Second).Truncate(time.Minute), h, values)
 }

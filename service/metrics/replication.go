@@ -51,6 +51,12 @@ func replicationLag(s *span) float64 {
 	return s.gauge("master_link_down_since_seconds") // all that a server of an earlier release knows
 }
 
+// GlobalLag is the figure for the lag of a secondary member of a global datastore, in seconds.
+const GlobalLag = "global.lag"
+
+// globalLagMetric is stored only for the nodes that have that figure.
+const globalLagMetric = "GlobalDatastoreReplicationLag"
+
 // replicationBytes is the write load: the growth of the replication stream, however many replicas read it. The offset
 // survives restarts and jumps in a full sync, so only two readings of a primary can be compared.
 func replicationBytes(s *span) float64 {

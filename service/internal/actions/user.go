@@ -99,8 +99,8 @@ func check(u *records.User) error {
 		}
 	}
 	u.Access = strings.Join(strings.Fields(u.Access), " ") // it becomes part of one line of the ACL file
-	if u.Name == machine.ServiceUser {
-		return api.InvalidParameterValueException.New("The user name %s is reserved for the service", machine.ServiceUser)
+	if u.Name == machine.ServiceUser || u.Name == machine.LinkUser {
+		return api.InvalidParameterValueException.New("The user name %s is reserved for the service", u.Name)
 	}
 	if err := redis.CheckUser(u.Name, strings.Fields(rbac.Rule(u))...); err != nil {
 		return api.InvalidParameterValueException.New("Invalid user %s: %v", u.Name, err)

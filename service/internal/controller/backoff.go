@@ -48,6 +48,9 @@ func (p *pacer) next(c *records.Cache, result Result, err error) time.Duration {
 	}
 	if result == Settled && err == nil {
 		p.busySince = time.Time{}
+		if c.Membership.Secondary() {
+			return secondaryPoll
+		}
 		return resyncPeriod - time.Second + core.UntilTick(time.Second) // settled caches share wake-ups of the service
 	}
 	if p.busySince.IsZero() {

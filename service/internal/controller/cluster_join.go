@@ -140,7 +140,7 @@ func (ctl *controller) join(c *records.Cache, sh *records.Shard, n *records.Node
 func (ctl *controller) resetNode(sh *records.Shard, n *records.Node) {
 	m := ctl.members[n.ID]
 	err := m.command("CLUSTER", "RESET")
-	if err == nil || n.ID == sh.Primary {
+	if err == nil && !ctl.memberState.ReadOnly() || n.ID == sh.Primary { // a reset keeps the keys of a read-only member
 		return
 	}
 	if own, _ := m.slots(); own == "" && m.conn != nil {

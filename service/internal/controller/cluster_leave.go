@@ -34,6 +34,11 @@ func (ctl *controller) leave(c *records.Cache, sh *records.Shard, n *records.Nod
 		ctl.forgetLostNode(c, n)
 		return
 	}
+	// In a secondary region, slots leave a shard only by following the primary region, and a node must not keep its
+	// upstream as a cluster of its own.
+	if c.Membership.Secondary() && (len(sh.Staying()) == 0 && sh.Slots != "" || !ctl.members[n.ID].hasRole(c, n)) {
+		return
+	}
 	if !ctl.canSpare(c, n) {
 		return
 	}

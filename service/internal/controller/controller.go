@@ -44,6 +44,9 @@ type controller struct {
 	newCache             bool            // servers that run under the names of its nodes are leftovers
 	predecessorDone      <-chan struct{} // closed when the previous controller of its nodes has stopped; may be nil
 
+	memberState records.MemberState  // as published in State.Observed
+	linksDown   map[string]time.Time // by shard; see watchLink
+
 	progress            stallWatch
 	faultSince          time.Time      // see watchHealth; zero while the cache is healthy
 	impaired            bool           // published through State.Observed
@@ -54,7 +57,7 @@ type controller struct {
 
 func newController(s *state.State, c *records.Cache) *controller {
 	return &controller{s: s, key: records.KeyOf(c), created: c.Created, runCLI: execCLI(s),
-		log: s.Log.Named(c.ID), wake: make(chan struct{}, 1), members: map[string]*member{}, portHolders: map[string]*member{}, done: make(chan struct{})}
+		log: s.Log.Named(c.ID), wake: make(chan struct{}, 1), members: map[string]*member{}, portHolders: map[string]*member{}, linksDown: map[string]time.Time{}, done: make(chan struct{})}
 }
 
 // trigger requests an immediate reconcile. Any goroutine may call it.
@@ -210,7 +213,11 @@ func (ctl *controller) converge(c *records.Cache) (settled bool) {
 	if c.Compatible && ctl.rebuildWrongMode(c) {
 		return false
 	}
-	settled = driverOf(c).reconcile(ctl, c)
+	if !ctl.assignUpstreams(c) {
+		return false
+	}
+	member := ctl.reconcileMember(c)
+	settled = driverOf(c).reconcile(ctl, c) && member
 	settled = ctl.syncSettings(c) && settled
 	if settled && c.Standby && !c.Fenceable && ctl.allFenceable() {
 		ctl.change(func(c *records.Cache) { c.Fenceable = true })
@@ -322,6 +329,7 @@ func (ctl *controller) publishDown() {
 // release closes the controller's connections. The nodes keep their sockets, and the next controller observes them
 // afresh.
 func (ctl *controller) release() {
+	ctl.forgetMemberState()
 	for id := range ctl.members {
 		ctl.s.Observed.SetDown(id, false)
 	}

@@ -189,7 +189,9 @@ func (ctl *controller) reshape(c *records.Cache, safe bool) (done bool) {
 		}
 	}
 	if c.Unbalanced {
-		if safe {
+		if c.Membership.Secondary() {
+			ctl.followSlots(c)
+		} else if safe && ctl.secondariesReady(c) {
 			ctl.rebalance(c, known)
 		}
 		return false

@@ -53,6 +53,7 @@ func (redisDriver) configure(s *state.State, c *records.Cache, n *records.Node, 
 		all["encryption-key-file"] = s.KeyFile(c)
 	}
 	all["repl-diskless-sync-delay"] = "0"
+	configureMember(s, c, n, all)
 	if n.Zone != "" {
 		all["availability-zone"] = n.Zone
 	}
@@ -148,6 +149,7 @@ func renderACL(s *state.State, c *records.Cache) string {
 		}
 		lines = append(lines, "user default on"+password+" ~* &* +@all"+rbac.RestrictedRules())
 	}
+	lines = append(lines, linkUserRule(c)...)
 	slices.Sort(lines)
 	return strings.Join(append(lines, grantAnnotations(s, c)...), "\n") + "\n"
 }

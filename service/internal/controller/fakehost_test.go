@@ -43,6 +43,7 @@ type world struct {
 	lost        map[string]bool        // by host
 	acked       int                    // the offset of the last acknowledged write
 	installed   int                    // counts the installations of a binary
+	regions     fakeRegions
 	launchError error
 	launches    []time.Time
 	steps       int  // the commits and host operations of controllers so far
@@ -156,6 +157,7 @@ func (w *world) awaitHealthy(what string, nodes int) (primary *fakeServer) {
 
 // checkOnePrimary is called whenever a server becomes writable. w.mu is held.
 func (w *world) checkOnePrimary(p *fakeServer) {
+	p.checkReadOnly()
 	for _, other := range w.servers {
 		if other != p && !p.memcached && !p.cluster && p.writable() && other.writable() {
 			w.t.Errorf("split brain: %s and %s accept writes", p.node, other.node)
@@ -246,6 +248,8 @@ func (h *fakeHost) Launch(node string, args ...string) (*machine.Server, error) 
 		p.follows = strings.Fields(strings.TrimPrefix(arg, "--replicaof="))[0]
 	}
 	w.servers[node] = p
+	p.global.unsupported = w.regions.tooOld
+	p.loadMemberSettings()
 	w.checkOnePrimary(p)
 	return &machine.Server{PID: 1, Handle: p}, nil
 }
@@ -301,6 +305,7 @@ type fakeServer struct {
 	node, host, address string
 	memcached, cluster  bool
 	clusterState
+	global        memberSettings
 	follows       string // the address of its primary; "" if it is one
 	offset, loads int
 	binary        int // world.installed when it started
@@ -342,6 +347,7 @@ func (p *fakeServer) execute(words []string) (string, error) {
 		if p.cluster {
 			group = p.clusterInfo()
 		}
+		group += p.globalInfo()
 		role := "role:master"
 		if p.follows != "" {
 			link := map[bool]string{true: "up", false: "down"}[p.replicate()]
@@ -358,6 +364,7 @@ func (p *fakeServer) execute(words []string) (string, error) {
 		for _, to := range w.servers {
 			if to.address == p.follows {
 				to.follows = ""
+				to.checkReadOnly()
 			}
 		}
 	case words[0] != "REPLICAOF":
@@ -403,5 +410,13 @@ func (p *fakeServer) How() string            { return "killed" }
 func (p *fakeServer) Kill()                  { p.kill.Do(func() { close(p.ended) }) }
 func (p *fakeServer) Stop(time.Duration)     { p.Kill() }
 func (p *fakeServer) Shutdown() bool         { p.Kill(); return true }
-func (p *fakeServer) Reload()                { p.w.locked(func() { p.loads++ }) }
 func (p *fakeServer) Close()                 {}
+
+// Reload has no effect on the role if the service has crashed before it.
+func (p *fakeServer) Reload() {
+	p.w.locked(func() {
+		if p.loads++; !p.w.crashed {
+			p.loadMemberSettings()
+		}
+	})
+}

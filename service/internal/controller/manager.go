@@ -121,7 +121,8 @@ func (m *Manager) Heartbeat(id string, what records.Host) (primaries []string, e
 func primariesOn(v records.View, host string) (ids []string) {
 	for _, c := range v.Caches() {
 		for _, sh := range c.Shards {
-			if sh.Node(sh.Primary).Host == host {
+			// A returning host fences the others. The primary of a read-only member may have missed the change of its role.
+			if sh.Node(sh.Primary).Host == host && !c.Membership.ReadOnly() {
 				ids = append(ids, sh.Primary)
 			}
 		}

@@ -42,6 +42,7 @@ type member struct {
 	hostReturned    bool      // its host has just become reachable again
 	lossReported    bool      // the event about its lost host has been emitted
 	discovered      bool      // it is known whether a process is running
+	adopted         bool      // it was found running, and verifyRoles has not seen it yet
 	discoveryFailed bool      // the failure to find that out has been logged
 	process         *machine.Server
 	startedAt       time.Time // when the process was started or found
@@ -119,6 +120,7 @@ func (m *member) observe(c *records.Cache, lost, late bool) {
 		m.discovered, m.discoveryFailed = true, false
 		if p != nil {
 			m.attach(p)
+			m.adopted = true
 			m.log.Info("found a running server", "pid", p.PID)
 		} else {
 			m.noteExit()

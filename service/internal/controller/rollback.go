@@ -64,7 +64,7 @@ func (ctl *controller) watchProgress(c *records.Cache) {
 
 func (ctl *controller) transferring() bool {
 	for _, m := range ctl.members {
-		if m.info.Loading || m.info.FullSync {
+		if m.info.Loading || m.info.FullSync || m.info.Global.Syncing {
 			return true
 		}
 	}

@@ -192,6 +192,9 @@ func (ctl *controller) syncNodeSettings(c *records.Cache, n *records.Node, m *me
 		ctl.s.NodeEvent(c, n.ID, "Cache node %s runs an earlier release, and announces its internal address until it is rebooted", n.ID)
 		ctl.changeNode(n.ID, func(n *records.Node) { n.PendingReboot = true })
 	}
+	if m.tooOldForMember(c) {
+		unknown = append(unknown, globalSettings...)
+	}
 	settings, users, err := renderFiles(ctl.s, c, n, unknown...)
 	expires := c.TLS && (m.needsCertificate(ctl.s.CA) || m.lacksHosts(c))
 	if err == nil && settings == m.settings && users == m.users && !expires {

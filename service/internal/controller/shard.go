@@ -137,7 +137,7 @@ func (ctl *controller) ensurePrimary(c *records.Cache, sh *records.Shard, m *mem
 		}
 		return false
 	}
-	if m.info.Fenced(c, sh.Node(m.id)) && !ctl.mayUnfence(c, sh, m) {
+	if m.wouldAcceptWrites(c) || m.info.Fenced(c, sh.Node(m.id)) && !ctl.mayUnfence(c, sh, m) {
 		return false
 	}
 	if err := m.command("REPLICAOF", "NO", "ONE"); err != nil {
@@ -223,6 +223,8 @@ func (ctl *controller) reconcileSwitchover(c *records.Cache, sh *records.Shard) 
 		ctl.change(func(c *records.Cache) { c.Switchover = nil })
 		return false
 	}
-	driverOf(c).switchover(ctl, c, sh, n)
+	if !ctl.members[n.ID].wouldAcceptWrites(c) {
+		driverOf(c).switchover(ctl, c, sh, n)
+	}
 	return false
 }

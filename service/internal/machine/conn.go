@@ -24,6 +24,9 @@ import (
 // ServiceUser is the ACL user of the service and of replicas.
 const ServiceUser = "cachesrv-service"
 
+// LinkUser is the ACL user of the other regions of a global datastore.
+const LinkUser = "cachesrv-global"
+
 // WithSocketPath calls dial with a path to a Unix socket in dir that fits the length limit, however long dir is.
 func WithSocketPath(dir, socket string, dial func(path string) error) error {
 	d, err := os.Open(dir)

@@ -58,13 +58,14 @@ type Info struct {
 type GlobalInfo struct {
 	Role      string // the global-role in effect; "" from an earlier release
 	Epoch     uint64
-	Upstream  string // host:port, if it is the shard's primary in a secondary region
+	Leads     bool   // it has taken the role of its shard's primary
+	Upstream  string // host:port from which it replicates while it leads
 	LinkUp    bool
 	Syncing   bool // it receives a full sync from the primary region
 	LinkError string
 	Lag       time.Duration
 	Missing   int64  // the secondary regions that have not reported their slots to it
-	SavedCopy string // the file that it last saved before a full sync
+	SavedCopy string // the file that it last saved before a full sync from the primary region
 }
 
 func ParseInfo(info string) Info {
@@ -85,7 +86,11 @@ func ParseInfo(info string) Info {
 	s.ReplID, s.PrevReplID, s.PrevOffset = lines["master_replid"], lines["master_replid2"], number("second_repl_offset")-1
 	s.Global = GlobalInfo{Role: lines["global_role"], Epoch: uint64(number("global_epoch")), Upstream: lines["global_upstream"], LinkUp: lines["global_link_status"] == "up",
 		Syncing: lines["global_link_status"] == "sync", LinkError: lines["global_link_error"], Lag: time.Duration(number("global_lag_ms")) * time.Millisecond,
-		Missing: number("global_secondaries_missing"), SavedCopy: lines["repl_discarded_file"]}
+		Missing: number("global_secondaries_missing"), SavedCopy: lines["global_discarded_file"]}
+	s.Global.Leads = lines["global_link_status"] != "" || lines["global_secondaries_missing"] != ""
+	if s.Global.Leads && s.Global.Role != string(records.MemberPrimary) {
+		s.Writable = s.HasQuorum // it leads its shard as a writable primary would
+	}
 	if s.Replica {
 		s.Unfit = lines["slave_priority"] == "0"
 		s.Primary = net.JoinHostPort(lines["master_host"], lines["master_port"])

@@ -89,6 +89,7 @@ func (o *collector) readings() (list []metrics.Reading) {
 	}
 	all.Wait()
 	addLags(nodes)
+	addGlobalLags(nodes)
 	machines := map[string]map[string]float64{}
 	for _, a := range nodes {
 		if a.link == nil {
@@ -129,6 +130,23 @@ func addLags(nodes []*sample) {
 			if primary := byID[other.ID]; primary != nil && primary != a {
 				a.AddLag(primary.Reading, a.node.Address)
 			}
+		}
+	}
+}
+
+// addGlobalLags gives the primaries of a secondary member the lag of its worst shard.
+func addGlobalLags(nodes []*sample) {
+	const reported = "global_lag_ms"
+	worst := map[*records.Cache]time.Duration{}
+	for _, a := range nodes {
+		if sh, _ := a.cache.Find(a.node.ID); a.cache.Membership.Secondary() && len(sh.Staying()) > 0 {
+			lag := time.Duration(a.Figures[reported]) * time.Millisecond
+			worst[a.cache] = max(worst[a.cache], sh.Upstream.Lag(lag))
+		}
+	}
+	for _, a := range nodes {
+		if _, is := a.Figures[reported]; is && a.cache.Membership.Secondary() {
+			a.Figures[metrics.GlobalLag] = worst[a.cache].Seconds()
 		}
 	}
 }

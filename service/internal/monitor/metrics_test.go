@@ -32,6 +32,23 @@ func TestReplicasGetTheLagOfTheirOwnPrimary(t *testing.T) {
 	}
 }
 
+func TestPrimariesOfASecondaryGetTheLagOfTheWorstShard(t *testing.T) {
+	c := &records.Cache{Membership: &records.Membership{Role: records.MemberSecondary}, Shards: []*records.Shard{
+		{Primary: "a", Nodes: []*records.Node{{ID: "a"}, {ID: "b"}}}, {Primary: "c", Nodes: []*records.Node{{ID: "c"}}},
+	}}
+	var nodes []*sample
+	for id, info := range map[string]string{"a": "global_lag_ms:40", "b": "role:slave", "c": "global_lag_ms:2500"} {
+		_, n := c.Find(id)
+		nodes = append(nodes, &sample{cache: c, node: n, Reading: metrics.Reading{Figures: metrics.InfoFigures(info)}})
+	}
+	addGlobalLags(nodes)
+	for _, a := range nodes {
+		if lag, has := a.Figures[metrics.GlobalLag]; has != (a.node.ID != "b") || has && lag != 2.5 {
+			t.Errorf("%s: %v", a.node.ID, a.Figures)
+		}
+	}
+}
+
 // saslServer answers a login with a status, and the request for statistics that follows with two of them.
 func saslServer(t *testing.T, status byte) *machine.Conn {
 	ours, theirs := net.Pipe()

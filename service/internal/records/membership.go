@@ -47,6 +47,14 @@ type UpstreamLink struct {
 	SavedCopy string    `json:",omitempty"` // the last copy of unreplicated data that an event has reported
 }
 
+// Lag corrects the lag that a shard's primary reports, which starts at zero when the server restarts or fails over.
+func (l UpstreamLink) Lag(reported time.Duration) time.Duration {
+	if l.DownSince.IsZero() {
+		return reported
+	}
+	return max(reported, time.Since(l.DownSince))
+}
+
 // MemberState is the observed state of a member. It is not stored, and may be sent to other regions as JSON.
 type MemberState struct {
 	Role  MemberRole // Role and Epoch are those of the Membership that the state was observed for
@@ -75,6 +83,9 @@ type ShardState struct {
 func (s MemberState) Is(m *Membership) bool {
 	return m != nil && s.Applied && s.Role == m.Role && s.Epoch == m.Epoch
 }
+
+// ReadOnly reports whether the member is to refuse writes.
+func (s MemberState) ReadOnly() bool { return s.Role == MemberFenced || s.Role == MemberSecondary }
 
 // LinksUp reports whether every shard of a secondary receives the stream of the primary region.
 func (s MemberState) LinksUp() bool {
