@@ -32,7 +32,7 @@ func partOf(pkg string) string {
 }
 
 func TestImportsRunOneWay(t *testing.T) {
-	out, err := exec.Command("go", "list", "-e", "-f", `{{.ImportPath}}: {{join .Imports " "}} {{range .TestImports}}test:{{.}} {{end}}{{join .XTestImports " "}}`, module+"/...").Output()
+	out, err := exec.Command("go", "list", "-e", "-f", `{{.ImportPath}}: {{join .Imports " "}} {{range .TestImports}}test:{{.}} {{end}}{{range .XTestImports}}test:{{.}} {{end}}`, module+"/...").Output()
 	if err != nil {
 		t.Fatalf("go list: %v", err)
 	}
