@@ -96,6 +96,11 @@ func TestIAMLogins(t *testing.T) {
 		t.Errorf("a client acts as a gateway: %v", err)
 	}
 
+	users, err := os.ReadFile(filepath.Join(s.dir, "nodes", "shop-001", "users.acl"))
+	if text := "\n" + string(users); err != nil || strings.Count(text, "\nuser ") != strings.Count(text, "\n")-1 || strings.Contains(text, "nopass") {
+		t.Errorf("a node of an earlier release would reject this ACL file, or need no password: %s, %v", users, err)
+	}
+
 	s.kill()
 	s.awaitLogin(at, "app", web)
 	s.start()

@@ -249,7 +249,7 @@ func cmdACLLOAD(c *client) error {
 	if err != nil {
 		return command.Errorf("ERR %v", err)
 	}
-	c.e.logins.Reload()
+	c.e.logins.Load(path)
 	c.userChanged(c.e.users.Default, before, after)
 	c.endSessions(ended...)
 	c.OK()

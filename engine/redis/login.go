@@ -71,7 +71,7 @@ func (e *Engine) openUsers() error {
 		e.log.Warn("requirepass is ignored when aclfile is set: the ACL file defines the default user")
 	}
 	_, _, _, err := e.users.Load(file)
-	e.logins.Reload()
+	e.logins.Load(file)
 	return err
 }
 

@@ -5,6 +5,7 @@ package redis
 import (
 	"crypto/hmac"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -19,7 +20,7 @@ import (
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 )
 
-const iamUsers = "user app on ~* &* +@all -config\nuser ann on >pw ~* &* +@all -config\nuser default on nopass ~* &* +@all\n"
+var iamUsers = "user app on #" + strings.Repeat("0", 64) + " ~* &* +@all -config\nuser ann on >pw ~* &* +@all -config\nuser default on nopass ~* &* +@all\n"
 
 // iamRig returns a server that admits a token as app, and the path of its ACL file.
 func iamRig(t *testing.T) (r *rig, token, path string) {
@@ -32,7 +33,7 @@ func iamRig(t *testing.T) (r *rig, token, path string) {
 		key = h.Sum(nil)
 	}
 	path = filepath.Join(t.TempDir(), "users.acl")
-	if err := os.WriteFile(path, fmt.Appendf(nil, "%s#cachesrv: iam-grant app AKID shop - us-east-1 c1 %s=%x\n", iamUsers, day, key), 0o600); err != nil {
+	if err := errors.Join(os.WriteFile(path, []byte(iamUsers), 0o600), os.WriteFile(path+".iam", fmt.Appendf(nil, "iam-grant app AKID shop - us-east-1 c1 %s=%x\n", day, key), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	r, err := configured(t, "aclfile "+path+"\n")
@@ -54,7 +55,6 @@ func TestIAMLogin(t *testing.T) {
 	r, token, path := iamRig(t)
 	address := r.listen()
 	admin, app, gateway, reset, other := dial(t, address), dial(t, address), dial(t, address), dial(t, address), dial(t, address)
-	admin.expect("+OK\r\n", "acl", "save")
 	admin.expect("+OK\r\n", "acl", "load")
 	app.expect(wrongPass, "auth", "app", "")
 	app.expect(wrongPass, "auth", "ann", token)
@@ -71,7 +71,7 @@ func TestIAMLogin(t *testing.T) {
 	gateway.expect("+OK\r\n", "cachesrv", "assume", "app", "key:AKID/c1")
 	gateway.expect(bulk("app"), "acl", "whoami")
 
-	if err := os.WriteFile(path, []byte(iamUsers), 0o600); err != nil {
+	if err := os.Remove(path + ".iam"); err != nil {
 		t.Fatal(err)
 	}
 	admin.expect("+OK\r\n", "acl", "load")

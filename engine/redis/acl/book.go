@@ -43,8 +43,6 @@ type Book struct {
 	Default  *Account // always there
 	open     atomic.Bool
 
-	annotations atomic.Pointer[[]string] // of the file that was loaded last
-
 	mu       sync.Mutex // orders changes
 	accounts atomic.Pointer[accounts]
 }

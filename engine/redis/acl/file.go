@@ -42,7 +42,6 @@ func (b *Book) Load(path string) (ended []*Account, before, after *User, err err
 	}
 	before = b.Default.User()
 	ended = b.replace(users)
-	b.annotations.Store(new(annotationsOf(text)))
 	return ended, before, b.Default.User(), nil
 }
 
@@ -126,32 +125,7 @@ func (b *Book) parseRules(u *User, words [][]byte, where string) (problems strin
 func (b *Book) Save(path string) error {
 	b.mu.Lock() // what is written is one state
 	defer b.mu.Unlock()
-	text := b.Text()
-	for _, line := range b.Annotations() {
-		text += annotationMark + line + "\n"
-	}
-	return replacing.File(path, text, 0o600)
-}
-
-// annotationMark starts the comments that Load keeps and Save writes back.
-const annotationMark = "#cachesrv: "
-
-// Annotations returns the comments of the loaded file that start with "#cachesrv: ", without that mark. They extend the
-// file in a way that other servers ignore. They may contain secrets, and must not be modified.
-func (b *Book) Annotations() []string {
-	if lines := b.annotations.Load(); lines != nil {
-		return *lines
-	}
-	return nil
-}
-
-func annotationsOf(text []byte) (lines []string) {
-	for line := range bytes.Lines(text) {
-		if rest, is := bytes.CutPrefix(bytes.TrimSpace(line), []byte(annotationMark)); is {
-			lines = append(lines, string(rest))
-		}
-	}
-	return lines
+	return replacing.File(path, b.Text(), 0o600)
 }
 
 // Define makes the users that lines of a configuration declare: words are the name and the rules. The default user begins anew.

@@ -39,16 +39,19 @@ func (g Grant) Fingerprint() string {
 	return hex.EncodeToString(mac([]byte(g.Secret), "grant "+g.Key+" "+g.User+"@"+g.Cache)[:8])
 }
 
-// Annotation returns the line of a node's ACL file that lets the key log in as a user. It is the same all day. Package
-// iam of the Redis engine documents its form.
-func (g Grant) Annotation(user string, to Target, now time.Time) string {
+// LinePrefix starts each line of a node's file of grants.
+const LinePrefix = "iam-grant "
+
+// Line returns the line of a node's file of grants that lets the key log in as a user. It is the same all day.
+// Package iam of the Redis engine documents its form.
+func (g Grant) Line(user string, to Target, now time.Time) string {
 	resourceType := "-"
 	if to.Serverless {
 		resourceType = "ServerlessCache"
 	}
 	credential := mac([]byte(g.Secret), "credential "+g.Key+" "+user+"@"+to.Name)[:16]
 	var line strings.Builder
-	fmt.Fprintf(&line, "#cachesrv: iam-grant %s %s %s %s %s %x", user, g.Key, to.Name, resourceType, to.Region, credential)
+	fmt.Fprintf(&line, LinePrefix+"%s %s %s %s %s %x", user, g.Key, to.Name, resourceType, to.Region, credential)
 	for offset := -1; offset <= signingDays; offset++ { // yesterday's tokens are valid just after midnight
 		day, key := now.UTC().AddDate(0, 0, offset).Format("20060102"), []byte("AWS4"+g.Secret)
 		for _, part := range []string{day, to.Region, "elasticache", "aws4_request"} {

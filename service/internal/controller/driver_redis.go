@@ -151,5 +151,5 @@ func renderACL(s *state.State, c *records.Cache) string {
 	}
 	lines = append(lines, linkUserRule(c)...)
 	slices.Sort(lines)
-	return strings.Join(append(lines, grantAnnotations(s, c)...), "\n") + "\n"
+	return strings.Join(append(lines, grantLines(s, c)...), "\n") + "\n"
 }

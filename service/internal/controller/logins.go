@@ -5,11 +5,14 @@
 package controller
 
 import (
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/cachesrv/cachesrv/config/replacing"
 	"github.com/cachesrv/cachesrv/service/internal/access"
+	"github.com/cachesrv/cachesrv/service/internal/datadir"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
@@ -55,11 +58,12 @@ func (m *Manager) WatchAccessKeys() {
 
 // loginTarget returns the cache as its tokens name it.
 func loginTarget(s *state.State, c *records.Cache) access.Target {
-	return access.Target{Name: c.ID, Region: s.Options.Region}
+	return access.Target{Name: c.ID, Region: s.Options.Region, Serverless: c.Serverless != nil}
 }
 
-// grantAnnotations returns the lines of the ACL file that admit access keys as the cache's IAM users.
-func grantAnnotations(s *state.State, c *records.Cache) (lines []string) {
+// grantLines returns the lines that admit access keys as the cache's IAM users. They are rendered and compared as the
+// end of its ACL file; see writeUsers.
+func grantLines(s *state.State, c *records.Cache) (lines []string) {
 	users := s.IAMUsers(c)
 	if len(users) == 0 {
 		return nil
@@ -68,12 +72,27 @@ func grantAnnotations(s *state.State, c *records.Cache) (lines []string) {
 	for _, g := range s.Grants() {
 		for _, u := range users {
 			if g.Allows(u.ID, target) {
-				lines = append(lines, g.Annotation(u.Name, target, now))
+				lines = append(lines, g.Line(u.Name, target, now))
 			}
 		}
 	}
 	slices.Sort(lines)
 	return slices.Compact(lines) // several patterns of one key may match
+}
+
+// writeUsers writes the ACL file, and the grants at its end to a file of their own: a node of an earlier release would
+// reject an ACL file with any other line than a user's.
+func writeUsers(dir, text string) error {
+	users, grants := text, ""
+	if at := strings.Index(text, "\n"+access.LinePrefix); at >= 0 {
+		users, grants = text[:at+1], text[at+1:]
+	}
+	if strings.Contains(users, records.IAMPassword) { // grants apply to no other users
+		if err := replacing.File(filepath.Join(dir, datadir.GrantsFile), grants, 0o600); err != nil {
+			return err
+		}
+	}
+	return replacing.File(filepath.Join(dir, datadir.UsersFile), users, 0o600)
 }
 
 // adoptedUsers returns what an adopted server is known to have loaded. The previous service may have stopped between

@@ -60,7 +60,7 @@ func writeSettings(s *state.State, c *records.Cache, n *records.Node, m *member,
 		return err
 	}
 	if users != "" {
-		if err := replacing.File(filepath.Join(m.dir, datadir.UsersFile), users, 0o600); err != nil {
+		if err := writeUsers(m.dir, users); err != nil {
 			return err
 		}
 	}

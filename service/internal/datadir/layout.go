@@ -40,6 +40,7 @@ func Lock(dir string) (io.Closer, error) {
 const (
 	SettingsFile = "settings.yaml"
 	UsersFile    = "users.acl"
+	GrantsFile   = UsersFile + ".iam" // the engine loads it with the users
 )
 
 const DumpFile = "dump.rdb"

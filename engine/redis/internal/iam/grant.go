@@ -1,4 +1,4 @@
-// Grants, and the annotations of the ACL file that declare them.
+// Grants, and the file that declares them.
 
 package iam
 
@@ -6,7 +6,13 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
 	"strings"
+
+	"github.com/cachesrv/cachesrv/engine/redis/acl"
 )
 
 // grantID identifies a grant within one cache.
@@ -23,9 +29,38 @@ type grant struct {
 }
 
 const (
+	fileSuffix     = ".iam" // follows the name of the ACL file
 	grantWord      = "iam-grant"
 	noResourceType = "-"
 )
+
+// marker is the password hash of an IAM user, which no password matches. Grants apply to no other user, because a
+// service of an earlier release changes users without updating the grants.
+var marker = strings.Repeat("0", 2*sha256.Size)
+
+// admitsTokens reports whether a user is an enabled IAM user.
+func admitsTokens(u *acl.User) bool { return u.On && slices.Contains(u.Passwords(), marker) }
+
+// readGrants returns the valid grants for an ACL file, and the problems of the others. Other kinds of lines are ignored.
+func readGrants(aclFile string) (map[grantID]*grant, error) {
+	text, problems := os.ReadFile(aclFile + fileSuffix)
+	if errors.Is(problems, fs.ErrNotExist) {
+		return nil, nil
+	}
+	grants := map[grantID]*grant{}
+	for i, line := range strings.Split(string(text), "\n") {
+		words := strings.Fields(line)
+		if len(words) == 0 || words[0] != grantWord {
+			continue
+		}
+		if g, err := parseGrant(words[1:]); err != nil {
+			problems = errors.Join(problems, fmt.Errorf("%s:%d: %w", aclFile+fileSuffix, i+1, err))
+		} else {
+			grants[g.grantID] = g
+		}
+	}
+	return grants, problems
+}
 
 // parseGrant parses the words after grantWord:
 //

@@ -48,21 +48,14 @@ func New(users *acl.Book, log hclog.Logger) *Logins {
 	return &Logins{users: users, log: log, sessions: map[*Session]struct{}{}}
 }
 
-// Reload reads the grants of the ACL file that was loaded last, and closes the sessions of revoked ones.
-func (l *Logins) Reload() {
+// Load reads the grants that belong to an ACL file, and closes the sessions of revoked ones. A grant that cannot be read
+// is revoked.
+func (l *Logins) Load(aclFile string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.grants = map[grantID]*grant{}
-	for _, line := range l.users.Annotations() {
-		words := strings.Fields(line)
-		if len(words) == 0 || words[0] != grantWord {
-			continue
-		}
-		if g, err := parseGrant(words[1:]); err != nil {
-			l.log.Warn("ignoring an invalid IAM grant in the ACL file", "error", err)
-		} else {
-			l.grants[g.grantID] = g
-		}
+	var err error
+	if l.grants, err = readGrants(aclFile); err != nil {
+		l.log.Warn("ignoring IAM grants that cannot be read", "error", err)
 	}
 	for s := range l.sessions {
 		if !l.inEffect(s.grant) {
@@ -118,7 +111,7 @@ func (l *Logins) verifyToken(user, text []byte) (Identity, error) {
 		return Identity{}, err
 	}
 	a := l.users.Find(user)
-	if a == nil || !a.User().On {
+	if a == nil || !admitsTokens(a.User()) {
 		return Identity{}, errDisabled
 	}
 	return Identity{a, g, sessionLifetime}, nil
@@ -172,11 +165,11 @@ func (l *Logins) Assume(user, credential []byte) Identity {
 	if rest, isKey := strings.CutPrefix(string(credential), keyPrefix); isKey {
 		accessKey, secret, _ := strings.Cut(rest, "/")
 		id.grant = l.find(grantID{a.Name, accessKey})
-		valid = id.grant != nil && equal(id.grant.credential, secret)
+		valid = id.grant != nil && admitsTokens(u) && equal(id.grant.credential, secret)
 	} else {
 		valid = u.NoPass
 		for _, sum := range u.Passwords() {
-			valid = equal(passwordPrefix+sum, string(credential)) || valid
+			valid = sum != marker && equal(passwordPrefix+sum, string(credential)) || valid
 		}
 	}
 	if !valid || !u.On {

@@ -3,6 +3,7 @@
 package iam
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -37,17 +38,19 @@ func newRig(t *testing.T) *rig {
 // load replaces the ACL file. There is no grant if secret is empty.
 func (r *rig) load(users, secret string) {
 	r.Helper()
+	path, grants := filepath.Join(r.TempDir(), "users.acl"), grantWord+" invalid\n"
 	if secret != "" {
-		users += "\n#cachesrv: " + grantLine(secret, noResourceType, time.Now())
+		grants += grantLine(secret, noResourceType, time.Now())
 	}
-	path := filepath.Join(r.TempDir(), "users.acl")
-	if err := os.WriteFile(path, []byte(users), 0o600); err != nil {
+	users = strings.NewReplacer("app on", "app on #"+marker, "app off", "app off #"+marker).Replace(users)
+	if err := errors.Join(os.WriteFile(path, []byte(users), 0o600), os.WriteFile(path+fileSuffix, []byte(grants), 0o600)); err != nil {
 		r.Fatal(err)
 	}
 	if _, _, _, err := r.users.Load(path); err != nil {
 		r.Fatal(err)
 	}
-	r.Reload()
+	r.Load(path)
+	r.logged.Reset()
 }
 
 func (r *rig) token() string { return presign(r, usualRequest, "secret", "us-east-1", time.Now()) }
@@ -135,7 +138,7 @@ func TestCredentials(t *testing.T) {
 	assumes(true, "ann", one)
 	assumes(true, "app", key)
 	assumes(true, "default", noPassword)
-	for _, wrong := range [][2]string{{"bob", one}, {"ann", key}, {"ann", noPassword}, {"app", noPassword}, {"app", "key:AKID/"}, {"eve", one}, {"ann", ""}} {
+	for _, wrong := range [][2]string{{"bob", one}, {"ann", key}, {"ann", noPassword}, {"app", noPassword}, {"app", "key:AKID/"}, {"app", passwordPrefix + marker}, {"eve", one}, {"ann", ""}} {
 		assumes(false, wrong[0], wrong[1])
 	}
 	r.load("user app off\nuser ann on >two\nuser default off", "secret")
@@ -145,6 +148,10 @@ func TestCredentials(t *testing.T) {
 	assumes(false, "default", noPassword)
 	if r.verify("app", token).Account != nil {
 		t.Error("a disabled user logs in")
+	}
+	r.load("user app >one on", "secret")
+	if assumes(false, "app", key); r.verify("app", token).Account != nil {
+		t.Error("a grant applies to a user with a password")
 	}
 }
 

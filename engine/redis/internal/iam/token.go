@@ -37,7 +37,7 @@ var (
 	errFuture       = errors.New("the token is dated in the future: check the clocks")
 	errNoSigningKey = errors.New("the node has no signing key for the token's date: the service has not reached it for days")
 	errSignature    = errors.New("the signature does not match: check the secret access key")
-	errDisabled     = errors.New("the user is disabled or does not exist")
+	errDisabled     = errors.New("the user is disabled, does not exist, or is not an IAM user")
 )
 
 // token is parsed, but not verified.

@@ -28,7 +28,7 @@ const (
 
 var botocoreTime = time.Date(2026, 12, 26, 6, 1, 10, 0, time.UTC)
 
-// grantLine returns the annotation that admits AKID as app to shop on the day of now and the next.
+// grantLine returns the line that admits AKID as app to shop on the day of now and the next.
 func grantLine(secret, resourceType string, now time.Time) string {
 	line := fmt.Sprintf("%s app AKID shop %s us-east-1 %x", grantWord, resourceType, secret)
 	for offset := range 2 {
