@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"math"
 	"runtime"
+	"slices"
 	"strings"
 )
 
@@ -79,6 +80,11 @@ func saturated(s *span) float64 {
 	return none
 }
 
+func hitRate(s *span) float64 {
+	hits := s.grown("keyspace_hits")
+	return percent(hits, hits+s.grown("keyspace_misses"))
+}
+
 func memoryUsage(s *span) float64 { return percent(s.gauge("used_memory"), s.gauge("maxmemory")) }
 
 func memoryUsageForEviction(s *span) float64 {
@@ -117,10 +123,7 @@ var redisRows = append(append(machineRows[:len(machineRows):len(machineRows)], [
 	counter("ErrorCount", unitCount, "total_error_replies"),
 	counter("CacheHits", unitCount, "keyspace_hits"),
 	counter("CacheMisses", unitCount, "keyspace_misses"),
-	{"CacheHitRate", unitPercent, func(s *span) float64 {
-		hits := s.grown("keyspace_hits")
-		return percent(hits, hits+s.grown("keyspace_misses"))
-	}},
+	{"CacheHitRate", unitPercent, hitRate},
 	counter("Evictions", unitCount, "evicted_keys"),
 	counter("Reclaimed", unitCount, "expired_keys"),
 	counter("ReclaimedFields", unitCount, "expired_subkeys"),
@@ -199,7 +202,7 @@ func rowsOf(memcached bool) []metric {
 // units are by the names of metrics, which mean the same for both engines.
 var units = func() map[string]string {
 	all := map[string]string{}
-	for _, m := range append(redisRows[:len(redisRows):len(redisRows)], memcachedRows...) {
+	for _, m := range slices.Concat(redisRows, memcachedRows, serverlessRows) {
 		all[m.name] = m.unit
 	}
 	return all

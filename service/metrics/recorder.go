@@ -5,6 +5,7 @@ package metrics
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -86,12 +87,20 @@ func (r *Recorder) Record(now time.Time, list []Reading) error {
 	return failed
 }
 
+// optionalMetrics are stored only for the nodes that have a figure, because even an empty column takes room.
+var optionalMetrics = map[string]string{
+	globalLagMetric: GlobalLag, "IamAuthenticationExpirations": "iam_authentication_expirations", "IamAuthenticationThrottling": "iam_authentication_throttled",
+}
+
 // append stores the row of the minute that ends now. If metrics are named, the others have no value.
 func (r *Recorder) append(now time.Time, n Node, s *span, only ...string) error {
 	rows := rowsOf(n.Memcached)
+	if n.Serverless {
+		rows = serverlessRows
+	}
 	h, values := heading{Node: n}, make([]float64, 0, len(rows))
 	for _, m := range rows {
-		if _, is := s.now[GlobalLag]; m.name == globalLagMetric && !is {
+		if figure := optionalMetrics[m.name]; figure != "" && math.IsNaN(s.gauge(figure)) {
 			continue
 		}
 		value := none

@@ -24,6 +24,9 @@ const (
 
 // dimensionSets are the ways in which the metrics of a node can be asked for.
 func (n Node) dimensionSets() [][]cloudwatch.Dimension {
+	if n.Serverless {
+		return [][]cloudwatch.Dimension{{{Name: dimensionServerless, Value: n.Cluster}}}
+	}
 	cluster := cloudwatch.Dimension{Name: dimensionCluster, Value: n.Cluster}
 	sets := [][]cloudwatch.Dimension{{cluster, {Name: dimensionNode, Value: n.Number}}, {cluster}}
 	if n.Group != "" {

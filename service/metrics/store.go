@@ -25,9 +25,16 @@ type Node struct {
 	Number    string // CacheNodeId
 	Group     string `json:",omitempty"` // ReplicationGroupId
 	Memcached bool   `json:",omitempty"`
+	// Serverless means that it stands for a whole serverless cache, whose name is Cluster.
+	Serverless bool `json:",omitempty"`
 }
 
-func (n Node) dir() string { return n.Cluster + "." + n.Number }
+func (n Node) dir() string {
+	if n.Serverless {
+		return n.Cluster + ".serverless"
+	}
+	return n.Cluster + "." + n.Number
+}
 
 // Store appends rows, and rereads files for each request, relying on the page cache.
 type Store struct {
@@ -193,8 +200,7 @@ func Expire(store string, now time.Time) (gone []string, failed error) {
 // Glance has the key metrics of a cache in the last minute, in percent. NaN means unknown.
 type Glance struct{ Memory, HitRate float64 }
 
-// Latest returns a Glance for each replication group and cache cluster by its CloudWatch name, such as
-// ReplicationGroupId/shop. It reads no files.
+// Latest returns a Glance for each cache by its CloudWatch name, such as ReplicationGroupId/shop. It reads no files.
 func (s *Store) Latest(now time.Time) map[string]Glance {
 	type sums struct{ memory, hits, looks float64 }
 	found := map[string]sums{}
@@ -213,6 +219,9 @@ func (s *Store) Latest(now time.Time) map[string]Glance {
 		if n.heading.Node.Group != "" {
 			of = dimensionGroup + "/" + n.heading.Node.Group
 		}
+		if n.heading.Node.Serverless {
+			of = dimensionServerless + "/" + n.heading.Node.Cluster
+		}
 		if n.heading.Node.Memcached {
 			hits, misses = "GetHits", "GetMisses"
 		}
@@ -222,6 +231,9 @@ func (s *Store) Latest(now time.Time) map[string]Glance {
 	s.mu.Unlock()
 	all := map[string]Glance{}
 	for of, sum := range found {
+		if strings.HasPrefix(of, dimensionServerless+"/") { // it has no fixed size
+			sum.memory = none
+		}
 		all[of] = Glance{sum.memory, percent(sum.hits, sum.looks)}
 	}
 	return all

@@ -6,6 +6,7 @@ package monitor
 
 import (
 	"maps"
+	"strings"
 	"sync"
 	"time"
 
@@ -21,11 +22,13 @@ type collector struct {
 	s        *state.State
 	links    map[string]*machine.Conn // by node
 	recorder *metrics.Recorder
+	begun    time.Time
+	totals   map[string]*totals // by the name of a serverless cache
 }
 
 // CollectMetrics reads the metrics of all nodes at each full minute, evaluates the alarms, and calls then.
 func CollectMetrics(s *state.State, then func(now time.Time)) {
-	o := &collector{s, map[string]*machine.Conn{}, metrics.NewRecorder(s.Metrics)}
+	o := &collector{s: s, links: map[string]*machine.Conn{}, recorder: metrics.NewRecorder(s.Metrics), begun: time.Now()}
 	defer func() {
 		for _, l := range o.links {
 			l.Socket.Close()
@@ -60,9 +63,13 @@ type sample struct {
 
 // readings polls all servers concurrently, and omits those that do not respond in time.
 func (o *collector) readings() (list []metrics.Reading) {
-	caches := o.s.NodeBasedCaches()
+	caches := o.s.Caches()
 	var nodes []*sample
 	for _, c := range caches {
+		for _, n := range c.Gateways() {
+			nodes = append(nodes, &sample{cache: c, node: n, link: o.links[n.ID]})
+			delete(o.links, n.ID)
+		}
 		for _, sh := range c.Shards {
 			for _, n := range sh.Nodes {
 				if c.Kind().Partitioned && n.ID != sh.Primary {
@@ -88,6 +95,8 @@ func (o *collector) readings() (list []metrics.Reading) {
 		})
 	}
 	all.Wait()
+	nodes, serverless := o.takeServerless(nodes)
+	list = o.serverlessReadings(caches, serverless, time.Now())
 	addLags(nodes)
 	addGlobalLags(nodes)
 	machines := map[string]map[string]float64{}
@@ -108,6 +117,9 @@ func (o *collector) readings() (list []metrics.Reading) {
 			machines[host] = figures
 		}
 		maps.Copy(a.Figures, machines[host])
+		if len(o.s.IAMUsers(a.cache)) == 0 {
+			maps.DeleteFunc(a.Figures, func(name string, _ float64) bool { return strings.HasPrefix(name, "iam_") })
+		}
 		list = append(list, a.Reading)
 		if o.recorder.Families == nil {
 			o.recorder.Families = machine.ProtocolOf(a.cache).Families(a.link)
