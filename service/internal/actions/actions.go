@@ -52,6 +52,12 @@ func ElastiCache(s *state.State) api.Table {
 		"DeleteSnapshot":    handle(s, deleteSnapshot),
 		"DescribeSnapshots": handle(s, describeSnapshots),
 
+		"CreateServerlessCacheSnapshot":    handle(s, createServerlessCacheSnapshot),
+		"CopyServerlessCacheSnapshot":      handle(s, copyServerlessCacheSnapshot),
+		"ExportServerlessCacheSnapshot":    handle(s, exportServerlessCacheSnapshot),
+		"DeleteServerlessCacheSnapshot":    handle(s, deleteServerlessCacheSnapshot),
+		"DescribeServerlessCacheSnapshots": handle(s, describeServerlessCacheSnapshots),
+
 		"CreateCacheParameterGroup":       handle(s, createCacheParameterGroup),
 		"ModifyCacheParameterGroup":       handle(s, modifyCacheParameterGroup),
 		"ResetCacheParameterGroup":        handle(s, resetCacheParameterGroup),

@@ -64,7 +64,8 @@ func checkConvertible(c *records.Cache, in *api.CreateReplicationGroupInput) err
 		return api.InvalidParameterCombinationException.New("The new group inherits the encryption and authentication settings of %s: change them afterwards with ModifyReplicationGroup", c.ID)
 	}
 	return rejectOverrides("the group inherits the settings of "+c.ID+" has", map[string]bool{
-		"SnapshotArns": len(in.SnapshotArns) > 0, "SnapshotName": in.SnapshotName != "", "Engine": differs(in.Engine, c.Engine), "EngineVersion": parameters.DiffersFrom(in.EngineVersion, c.Version),
+		"SnapshotArns": len(in.SnapshotArns) > 0, "SnapshotName": in.SnapshotName != "", "ServerlessCacheSnapshotName": in.ServerlessCacheSnapshotName != "",
+		"Engine": differs(in.Engine, c.Engine), "EngineVersion": parameters.DiffersFrom(in.EngineVersion, c.Version),
 		"DataTieringEnabled": value(in.DataTieringEnabled, false), "CacheNodeType": differs(in.CacheNodeType, c.NodeType), "CacheParameterGroupName": differs(in.CacheParameterGroupName, c.Parameters), "Port": value(in.Port, c.Port) != c.Port,
 	})
 }

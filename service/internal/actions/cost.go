@@ -74,22 +74,25 @@ func describeCosts(_ context.Context, s *state.State, in *api.DescribeCostsInput
 	b, out := newBill(s, prices), &api.DescribeCostsOutput{Currency: prices.Currency}
 	backupGB := map[records.Key]float64{}
 	for _, r := range s.Snapshots().All() {
-		gb := 0.0
-		for _, size := range r.Sizes {
-			gb += float64(size) / (1 << 30)
-		}
+		gb := float64(r.Size()) / (1 << 30)
 		if c := s.CacheAt(records.KeyOf(r.Of)); c != nil && c.Created.Equal(r.Of.Created) {
 			backupGB[records.KeyOf(c)] += gb
 		} else {
-			cost, _ := b.charge(nodetype.BackupItem, r.Of.Engine, gb)
+			cost, _ := b.charge(nodetype.BackupItem, r.Of.APIEngine(), gb)
 			out.OtherBackupCost += cost
 		}
 	}
-	caches := s.NodeBasedCaches()
+	caches := s.Caches()
 	slices.SortStableFunc(caches, func(a, b *records.Cache) int { return a.Created.Compare(b.Created) }) // older caches keep their reserved nodes
 	for _, c := range caches {
-		cost := b.price(c, backupGB[records.KeyOf(c)])
-		if err := advise(s, c, prices, types, &cost); err != nil {
+		var cost api.CacheCost
+		if c.Serverless != nil {
+			cost, err = b.priceServerless(s, c, backupGB[records.KeyOf(c)])
+		} else {
+			cost = b.price(c, backupGB[records.KeyOf(c)])
+			err = advise(s, c, prices, types, &cost)
+		}
+		if err != nil {
 			return nil, err
 		}
 		out.Caches, out.MonthlyCost = append(out.Caches, cost), out.MonthlyCost+cost.MonthlyCost

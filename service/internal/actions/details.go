@@ -96,14 +96,20 @@ func setSourceSnapshot(s *state.State, c *records.Cache, name string, d *details
 	if len(r.Of.Shards) > 1 && !c.Cluster {
 		return api.InvalidParameterCombinationException.New("Snapshot %s has %d node groups and requires cluster mode", r.Name, len(r.Of.Shards))
 	}
+	d.nodeType = cmp.Or(d.nodeType, r.Of.NodeType)
+	restoreFrom(s, c, r)
+	return nil
+}
+
+// restoreFrom sets the source of a node-based cache, which is encrypted if the snapshot is.
+func restoreFrom(s *state.State, c *records.Cache, r *records.Snapshot) {
 	if r.Of.AtRest {
 		if c.AtRest = true; c.Key == "" {
 			c.Key, c.KeyInherited = r.Of.Key, true
 		}
 	}
-	c.FromSnapshot, d.nodeType = r.Name, cmp.Or(d.nodeType, r.Of.NodeType)
-	c.Rewrite = c.Cluster || r.Of.Cluster && r.Of.Shards[0].ID != "0001" || c.AtRest != r.Of.AtRest || c.AtRest && s.KeyFile(c) != s.KeyFile(r.Of)
-	return nil
+	c.FromSnapshot = r.Name
+	c.Rewrite = c.Cluster || len(r.Of.Shards) > 1 || r.Of.Cluster && r.Of.Shards[0].ID != "0001" || c.AtRest != r.Of.AtRest || c.AtRest && s.KeyFile(c) != s.KeyFile(r.Of)
 }
 
 // snapshotEngine returns the engine of a snapshot, or "" if there is no such snapshot.

@@ -82,8 +82,8 @@ func tagsByARN(s *state.State) map[string]map[string]string {
 	for id, r := range s.ParameterGroups().Rows {
 		all[s.ARN("parametergroup", id)] = r.Tags
 	}
-	for id, r := range s.Snapshots().Rows {
-		all[s.ARN("snapshot", id)] = r.Tags
+	for _, r := range s.Snapshots().Rows {
+		all[snapshotARN(s, r)] = r.Tags
 	}
 	for id, r := range s.SubnetGroups().Rows {
 		all[s.ARN("subnetgroup", id)] = r.Tags

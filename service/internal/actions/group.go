@@ -69,7 +69,7 @@ func groupFromRequest(s *state.State, in *api.CreateReplicationGroupInput) (*rec
 	if err != nil {
 		return nil, nil, err
 	}
-	engine := cmp.Or(strings.ToLower(in.Engine), snapshotEngine(s, in.SnapshotName), records.EngineRedis)
+	engine := cmp.Or(strings.ToLower(in.Engine), snapshotEngine(s, in.SnapshotName), serverlessSnapshotEngine(s, in.ServerlessCacheSnapshotName), records.EngineRedis)
 	if engine == records.EngineMemcached {
 		return nil, nil, api.InvalidParameterCombinationException.New("Replication is not available for the engine memcached: create a cache cluster")
 	}
@@ -78,7 +78,6 @@ func groupFromRequest(s *state.State, in *api.CreateReplicationGroupInput) (*rec
 		return nil, nil, err
 	}
 	if err := rejectUnsupported(map[string]bool{
-		"ServerlessCacheSnapshotName": in.ServerlessCacheSnapshotName != "",
 		"CacheSecurityGroupNames":     len(in.CacheSecurityGroupNames) > 0,
 		"NetworkType other than ipv4": in.NetworkType != "" && in.NetworkType != "ipv4",
 		"IpDiscovery other than ipv4": in.IpDiscovery != "" && in.IpDiscovery != "ipv4",
@@ -123,6 +122,9 @@ func completeGroup(s *state.State, c *records.Cache, in *api.CreateReplicationGr
 	d := groupDetails(in)
 	d.tiering = value(in.DataTieringEnabled, false)
 	if err := setSourceSnapshot(s, c, in.SnapshotName, d); err != nil {
+		return err
+	}
+	if err := setSourceServerlessSnapshot(s, c, in.ServerlessCacheSnapshotName); err != nil {
 		return err
 	}
 	if err := setDetails(s, c, d); err != nil {

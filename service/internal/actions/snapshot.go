@@ -125,8 +125,11 @@ func renderShardConfiguration(sh *records.Shard) *api.NodeGroupConfiguration {
 	return g
 }
 
+// snapshotSources maps the values of a filter to the Source of a snapshot.
+var snapshotSources = map[string]string{"": "", "system": records.SourceAutomated, records.SourceAutomated: records.SourceAutomated, "user": records.SourceManual, records.SourceManual: records.SourceManual}
+
 func describeSnapshots(_ context.Context, s *state.State, in *api.DescribeSnapshotsInput) (*api.DescribeSnapshotsOutput, error) {
-	source, known := map[string]string{"": "", "system": records.SourceAutomated, records.SourceAutomated: records.SourceAutomated, "user": records.SourceManual, records.SourceManual: records.SourceManual}[in.SnapshotSource]
+	source, known := snapshotSources[in.SnapshotSource]
 	if !known {
 		return nil, api.InvalidParameterValueException.New("SnapshotSource must be system or user, not %q", in.SnapshotSource)
 	}
@@ -134,6 +137,9 @@ func describeSnapshots(_ context.Context, s *state.State, in *api.DescribeSnapsh
 	out := &api.DescribeSnapshotsOutput{}
 	is := func(requested, value string) bool { return requested == "" || strings.EqualFold(requested, value) }
 	for _, r := range s.Snapshots().All() {
+		if r.Serverless() {
+			continue
+		}
 		a := renderSnapshot(s, r)
 		if value(in.ShowNodeGroupConfig, false) {
 			for i, sh := range r.Of.Shards {
@@ -150,16 +156,28 @@ func describeSnapshots(_ context.Context, s *state.State, in *api.DescribeSnapsh
 	return out, nil
 }
 
+// nodeBasedSnapshot returns a snapshot in any status, unless it is of a serverless cache.
+func nodeBasedSnapshot(s *state.State, name string) (*records.Snapshot, error) {
+	if r := s.Snapshots().Rows[strings.ToLower(name)]; r != nil && !r.Serverless() {
+		return r, nil
+	}
+	return nil, state.SnapshotNotFound(name)
+}
+
 // findSnapshot returns a snapshot that is available.
 func findSnapshot(s *state.State, name string) (*records.Snapshot, error) {
-	r := s.Snapshots().Rows[strings.ToLower(name)]
-	if r == nil {
-		return nil, state.SnapshotNotFound(name)
+	r, err := nodeBasedSnapshot(s, name)
+	if err != nil {
+		return nil, err
 	}
+	return r, checkAvailable(r)
+}
+
+func checkAvailable(r *records.Snapshot) error {
 	if r.Status != records.StatusAvailable {
-		return nil, api.InvalidSnapshotStateFault.New("Snapshot %s must be available, but is %s.", name, r.Status)
+		return backups.StateFault(r).New("Snapshot %s must be available, but is %s.", r.APIName(), r.Status)
 	}
-	return r, nil
+	return nil
 }
 
 func copySnapshot(ctx context.Context, s *state.State, in *api.CopySnapshotInput) (*api.CopySnapshotOutput, error) {
@@ -180,20 +198,33 @@ func copySnapshot(ctx context.Context, s *state.State, in *api.CopySnapshotInput
 		}
 		return exportSnapshot(ctx, s, in.SourceSnapshotName, records.Export{Bucket: in.TargetBucket, Name: name})
 	}
+	r, err := duplicateSnapshot(s, in.KmsKeyId, tags, func(s *state.State) (*records.Snapshot, string, error) {
+		source, err := findSnapshot(s, in.SourceSnapshotName)
+		if err != nil {
+			return nil, "", err
+		}
+		return source, name, checkNewSnapshot(s, &records.Snapshot{Name: name, Of: source.Of})
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &api.CopySnapshotOutput{Snapshot: renderSnapshot(s, r)}, nil
+}
+
+// duplicateSnapshot copies a snapshot within the service. resolve is called in a transaction, and returns the source and
+// the unused name of the copy.
+func duplicateSnapshot(s *state.State, key string, tags map[string]string, resolve func(*state.State) (*records.Snapshot, string, error)) (*records.Snapshot, error) {
 	var c records.Snapshot
 	if err := s.Update(func(s *state.State) error {
-		r, err := findSnapshot(s, in.SourceSnapshotName)
+		r, name, err := resolve(s)
 		if err != nil {
 			return err
 		}
-		if err := sameKey(s, r.Of, in.KmsKeyId); err != nil {
+		if err := sameKey(s, r.Of, key); err != nil {
 			return err
 		}
 		c = *r
 		c.Name, c.Source, c.Tags, c.Status, c.CopyOf = name, records.SourceManual, tags, records.StatusCreating, r.Name
-		if err := checkNewSnapshot(s, &c); err != nil {
-			return err
-		}
 		return s.Snapshots().Put(name, &c)
 	}); err != nil {
 		return nil, err
@@ -202,36 +233,56 @@ func copySnapshot(ctx context.Context, s *state.State, in *api.CopySnapshotInput
 	if err != nil {
 		return nil, errors.Join(err, backups.RemoveSnapshot(s, &c))
 	}
-	return &api.CopySnapshotOutput{Snapshot: renderSnapshot(s, whole)}, nil
+	return whole, nil
 }
 
 func deleteSnapshot(_ context.Context, s *state.State, in *api.DeleteSnapshotInput) (*api.DeleteSnapshotOutput, error) {
-	name := strings.ToLower(in.SnapshotName)
-	var r *records.Snapshot
-	if err := s.Update(func(s *state.State) error {
-		if r = s.Snapshots().Rows[name]; r == nil {
-			return state.SnapshotNotFound(name)
-		}
-		if err := backups.CheckUnused(s, r); err != nil {
-			return err
-		}
-		return backups.MarkDeleted(s, name)
-	}); err != nil {
+	r, err := removeSnapshot(s, func(s *state.State) (*records.Snapshot, error) {
+		return nodeBasedSnapshot(s, strings.ToLower(in.SnapshotName))
+	})
+	if err != nil {
 		return nil, err
 	}
 	out := renderSnapshot(s, r)
 	out.SnapshotStatus = records.StatusDeleting
-	return &api.DeleteSnapshotOutput{Snapshot: out}, backups.PurgeSnapshot(s, r)
+	return &api.DeleteSnapshotOutput{Snapshot: out}, nil
 }
 
-// exportSnapshot starts copying a snapshot to a bucket. It never overwrites an object.
-func exportSnapshot(ctx context.Context, s *state.State, source string, to records.Export) (_ *api.CopySnapshotOutput, err error) {
-	r, err := findSnapshot(s, source)
+// removeSnapshot deletes the snapshot that find returns, unless it is in use.
+func removeSnapshot(s *state.State, find func(*state.State) (*records.Snapshot, error)) (r *records.Snapshot, err error) {
+	if err := s.Update(func(s *state.State) (err error) {
+		if r, err = find(s); err != nil {
+			return err
+		}
+		if err := backups.CheckUnused(s, r); err != nil {
+			return err
+		}
+		return backups.MarkDeleted(s, r.Name)
+	}); err != nil {
+		return nil, err
+	}
+	return r, backups.PurgeSnapshot(s, r)
+}
+
+func exportSnapshot(ctx context.Context, s *state.State, source string, to records.Export) (*api.CopySnapshotOutput, error) {
+	r, err := startExport(ctx, s, to, func(s *state.State) (*records.Snapshot, error) {
+		r, err := findSnapshot(s, source)
+		if err == nil && r.Of.AtRest {
+			return nil, api.InvalidParameterCombinationException.New("%s is encrypted and cannot be exported: other programs could not read it", r.Name)
+		}
+		return r, err
+	})
 	if err != nil {
 		return nil, err
 	}
-	if r.Of.AtRest {
-		return nil, api.InvalidParameterCombinationException.New("%s is encrypted and cannot be exported: other programs could not read it", r.Name)
+	return &api.CopySnapshotOutput{Snapshot: renderSnapshot(s, r)}, nil
+}
+
+// startExport starts copying the snapshot that find returns to a bucket. It never overwrites an object.
+func startExport(ctx context.Context, s *state.State, to records.Export, find func(*state.State) (*records.Snapshot, error)) (_ *records.Snapshot, err error) {
+	r, err := find(s)
+	if err != nil {
+		return nil, err
 	}
 	store, err := backups.OpenBucket(s, to.Bucket)
 	if err != nil {
@@ -251,7 +302,7 @@ func exportSnapshot(ctx context.Context, s *state.State, source string, to recor
 	}
 	s = s.Begin()
 	defer s.End(&err)
-	if r, err = findSnapshot(s, source); err != nil { // it may have been deleted meanwhile
+	if r, err = find(s); err != nil { // it may have been deleted meanwhile
 		return nil, err
 	}
 	r, err = s.Snapshots().Change(r.Name, func(r *records.Snapshot) error {
@@ -262,5 +313,5 @@ func exportSnapshot(ctx context.Context, s *state.State, source string, to recor
 		return nil, err
 	}
 	backups.StartExport(s, r)
-	return &api.CopySnapshotOutput{Snapshot: renderSnapshot(s, r)}, nil
+	return r, nil
 }

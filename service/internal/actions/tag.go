@@ -100,11 +100,16 @@ func findTags(s *state.State, arn string) (tags map[string]string, put func(map[
 			}, nil
 		}
 		return nil, nil, parametersNotFound(id)
-	case "snapshot":
-		if r := s.Snapshots().Rows[id]; r != nil {
-			return r.Tags, func(tags map[string]string) error { return retag(s.Snapshots(), id, tags) }, nil
+	case "snapshot", serverlessSnapshotKind:
+		find := nodeBasedSnapshot
+		if kind == serverlessSnapshotKind {
+			find = serverlessSnapshot
 		}
-		return nil, nil, state.SnapshotNotFound(id)
+		r, err := find(s, id)
+		if err != nil {
+			return nil, nil, err
+		}
+		return r.Tags, func(tags map[string]string) error { return retag(s.Snapshots(), r.Name, tags) }, nil
 	case "subnetgroup":
 		if r := s.SubnetGroups().Rows[id]; r != nil {
 			return r.Tags, func(tags map[string]string) error { return retag(s.SubnetGroups(), id, tags) }, nil

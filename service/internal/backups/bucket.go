@@ -6,6 +6,7 @@ package backups
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"io"
 	"os"
@@ -55,9 +56,9 @@ func StartExport(s *state.State, r *records.Snapshot) {
 		}
 		if err != nil {
 			s.Log.Error("cannot export a snapshot", "snapshot", r.Name, "to", r.Export.Bucket, "error", err)
-			s.Event(r.Of, "Snapshot %s was not exported to %s: %v", r.Name, r.Export.Bucket, err)
+			Event(s, r, "Snapshot %s was not exported to %s: %v", r.APIName(), r.Export.Bucket, err)
 		} else {
-			s.Event(r.Of, "Snapshot %s was exported to %s as %s", r.Name, r.Export.Bucket, r.Export.Name)
+			Event(s, r, "Snapshot %s was exported to %s as %s", r.APIName(), r.Export.Bucket, r.Export.Name)
 		}
 		if _, err := s.Snapshots().Change(r.Name, func(r *records.Snapshot) error {
 			r.Status, r.Export = records.StatusAvailable, nil
@@ -83,8 +84,7 @@ func upload(s *state.State, r *records.Snapshot) error {
 	}
 	store, err := OpenBucket(s, r.Export.Bucket)
 	for i := 0; err == nil && i < len(r.Of.Shards); i++ {
-		shard := r.Of.Shards[i].ID
-		if err = uploadFile(s, store, r.Export.File(shard), snapshotPath(s, r.Name, shard)); err != nil && s.Ctx.Err() == nil {
+		if err = uploadShard(s, store, r, r.Of.Shards[i].ID); err != nil && s.Ctx.Err() == nil {
 			for _, done := range r.Of.Shards[:i] {
 				err = errors.Join(err, store.Remove(s.Ctx, r.Export.File(done.ID)))
 			}
@@ -93,17 +93,18 @@ func upload(s *state.State, r *records.Snapshot) error {
 	return err
 }
 
-func uploadFile(s *state.State, store backup.Store, name, path string) error {
-	f, err := os.Open(path)
+// uploadShard copies the file of one shard, and decrypts it.
+func uploadShard(s *state.State, store backup.Store, r *records.Snapshot, shard string) error {
+	f, err := openShard(s, r, shard, filepath.Join(s.Options.Dir, "moments", "export-"+rand.Text()))
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	info, err := f.Stat()
+	size, err := f.Size()
 	if err != nil {
 		return err
 	}
-	return store.Put(s.Ctx, name, f, info.Size())
+	return store.Put(s.Ctx, r.Export.File(shard), io.NewSectionReader(f, 0, size), size)
 }
 
 // SetSourceFiles makes RDB files the initial data of a new cache. Each is named by arn:aws:s3:::bucket/name.rdb or an

@@ -69,7 +69,7 @@ func StageData(ctx context.Context, s *state.State, c *records.Cache, dir string
 
 // placeIn returns the function that assigns a key to a shard of a new cache.
 func placeIn(c *records.Cache) func(*rdb.Record) (int, error) {
-	if !c.Cluster {
+	if !c.Cluster && c.Serverless == nil {
 		return func(*rdb.Record) (int, error) { return 0, nil }
 	}
 	var owners [core.SlotCount]int
@@ -82,7 +82,7 @@ func placeIn(c *records.Cache) func(*rdb.Record) (int, error) {
 	}
 	return func(rec *rdb.Record) (int, error) {
 		if rec.DB != 0 {
-			return 0, fmt.Errorf("database %d contains data, and cluster mode supports only database 0", rec.DB)
+			return 0, fmt.Errorf("database %d contains data, and cluster mode and serverless caches support only database 0", rec.DB)
 		}
 		return owners[core.Slot(rec.Key)], nil
 	}
@@ -171,10 +171,10 @@ func (f contextFile) ReadAt(b []byte, at int64) (int, error) {
 
 // openShard opens a snapshot's file of one shard. An encrypted file and its key ring need a directory of their own,
 // which is created at aside.
-func openShard(s *state.State, r *records.Snapshot, shard, aside string) (io.ReadCloser, error) {
+func openShard(s *state.State, r *records.Snapshot, shard, aside string) (vfs.File, error) {
 	path := snapshotPath(s, r.Name, shard)
 	if !r.Of.AtRest {
-		return os.Open(path)
+		return vfs.OS.Open(path, os.O_RDONLY, 0)
 	}
 	if err := shareRing(r.Of, path+ringSuffix, filepath.Join(aside, crypt.RingName)); err != nil {
 		return nil, err

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cachesrv/cachesrv/service/api"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
@@ -34,7 +33,7 @@ func applySchedule(s *state.State, now time.Time) {
 	var expired []*records.Snapshot
 	err := s.Update(func(s *state.State) error {
 		for _, r := range s.Snapshots().All() {
-			if r.Source != records.SourceAutomated || now.Sub(r.Created) <= time.Duration(retentionDays(s, r))*24*time.Hour || CheckUnused(s, r) != nil {
+			if r.Source != records.SourceAutomated || !now.After(Expiry(s, r)) || CheckUnused(s, r) != nil {
 				continue
 			}
 			if err := MarkDeleted(s, r.Name); err != nil {
@@ -58,17 +57,27 @@ func applySchedule(s *state.State, now time.Time) {
 }
 
 func startDueSnapshots(s *state.State, now time.Time) error {
-	for _, c := range s.NodeBasedCaches() {
-		if c.SnapshotRetention == 0 || !c.Kind().Persistent || c.Status != records.StatusAvailable || !records.DuringDaily(c.SnapshotWindow, now) || savedToday(s, c, now) {
+	for _, c := range s.Caches() {
+		if c.SnapshotRetention == 0 || !c.Kind().Persistent || !records.DuringDaily(c.SnapshotWindow, now) || !readyForDaily(s, c) || savedToday(s, c, now) {
 			continue
 		}
 		r := &records.Snapshot{Name: "automatic." + c.ID + now.Format("-2006-01-02-15-04"), Source: records.SourceAutomated, Of: c}
+		if c.Serverless != nil {
+			r.Name = records.ServerlessSnapshotName(r.Name)
+		}
 		if err := RecordSnapshot(s, r); err != nil {
 			return fmt.Errorf("%s: %w", r.Name, err)
 		}
 		StartSave(s, r)
 	}
 	return nil
+}
+
+func readyForDaily(s *state.State, c *records.Cache) bool {
+	if c.Serverless != nil { // Save waits while it scales
+		return c.APIStatus() == records.StatusAvailable && !Saving(s, c)
+	}
+	return c.Status == records.StatusAvailable
 }
 
 func savedToday(s *state.State, c *records.Cache, now time.Time) bool {
@@ -89,13 +98,13 @@ func retentionDays(s *state.State, r *records.Snapshot) int {
 // CheckUnused rejects the deletion of a snapshot whose files are being written or read.
 func CheckUnused(s *state.State, r *records.Snapshot) error {
 	if r.Status == records.StatusCreating || r.Export != nil {
-		return api.InvalidSnapshotStateFault.New("Snapshot %s has status %s.", r.Name, r.Status)
+		return StateFault(r).New("Snapshot %s has status %s.", r.APIName(), r.Status)
 	}
 	if slices.ContainsFunc(s.Snapshots().All(), func(to *records.Snapshot) bool { return to.CopyOf == r.Name && to.Status == records.StatusCreating }) {
-		return api.InvalidSnapshotStateFault.New("Snapshot %s is being copied.", r.Name)
+		return StateFault(r).New("Snapshot %s is being copied.", r.APIName())
 	}
 	if slices.ContainsFunc(s.Caches(), func(c *records.Cache) bool { return c.FromSnapshot == r.Name }) {
-		return api.InvalidSnapshotStateFault.New("A cache is being restored from snapshot %s.", r.Name)
+		return StateFault(r).New("A cache is being restored from snapshot %s.", r.APIName())
 	}
 	return nil
 }

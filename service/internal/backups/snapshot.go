@@ -42,9 +42,9 @@ func StartSave(s *state.State, r *records.Snapshot) {
 		}
 		if err != nil {
 			s.Log.Error("cannot create a snapshot", "snapshot", r.Name, "error", err)
-			s.Event(r.Of, "Snapshot %s failed: %v", r.Name, err)
+			Event(s, r, "Snapshot %s failed: %v", r.APIName(), err)
 		} else {
-			s.Event(r.Of, "Snapshot succeeded for snapshot with ID '%s' of %s", r.Name, strings.ToLower(r.Of.Title()))
+			Event(s, r, "Snapshot succeeded for snapshot with ID '%s' of %s", r.APIName(), strings.ToLower(r.Of.Title()))
 		}
 		finishSnapshotting(s, r.Of)
 	})
@@ -66,23 +66,25 @@ func finishSnapshotting(s *state.State, of *records.Cache) {
 // Save creates a snapshot and records the outcome.
 func Save(s *state.State, r *records.Snapshot) error {
 	sizes, ends := map[string]int64{}, map[string]string{}
-	var err error
+	r, err := awaitShards(s, r)
 	for _, sh := range r.Of.Shards {
+		if err != nil {
+			break
+		}
 		err = engine.Catch("snapshot "+r.Name, s.Log, func() (err error) {
 			sizes[sh.ID], err = saveShard(s, r, sh.ID)
 			return err
 		})
-		if err != nil {
-			break
+		if err == nil {
+			ends[sh.ID] = datadir.EndOfFile(snapshotPath(s, r.Name, sh.ID))
 		}
-		ends[sh.ID] = datadir.EndOfFile(snapshotPath(s, r.Name, sh.ID))
 	}
 	if s.Ctx.Err() != nil {
 		return s.Ctx.Err()
 	}
-
+	memory := usedMemory(s, r.Of)
 	_, recorded := s.Snapshots().Change(r.Name, func(r *records.Snapshot) error {
-		if r.Status, r.Sizes, r.Ends = records.StatusAvailable, sizes, ends; err != nil {
+		if r.Status, r.Sizes, r.Ends, r.Memory = records.StatusAvailable, sizes, ends, memory; err != nil {
 			r.Status = records.SnapshotFailed
 		}
 		return nil

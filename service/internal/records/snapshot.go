@@ -7,6 +7,7 @@ package records
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/cachesrv/cachesrv/service/internal/datadir"
@@ -58,11 +59,36 @@ type Snapshot struct {
 	Created time.Time
 	Of      *Cache // the cache at the time of the snapshot
 	Sizes   map[string]int64
+	Memory  int64             `json:",omitempty"` // what the primaries used when it was saved; 0 if unknown
 	Ends    map[string]string `json:",omitempty"` // the last bytes of each file, which contain its checksum
 	Final   bool              `json:",omitempty"` // created by the controller before it deletes the cache
 	Export  *Export           `json:",omitempty"` // the export in progress
 	CopyOf  string            `json:",omitempty"` // the source of a copy in progress
 	Tags    map[string]string `json:",omitempty"`
+}
+
+// serverlessSnapshotPrefix gives the snapshots of serverless caches their own namespace in the table of snapshots, so
+// that they are stored and mirrored like all others. The names that callers choose cannot contain a dot.
+const serverlessSnapshotPrefix = "serverless."
+
+// ServerlessSnapshotName returns the Name of the serverless cache snapshot with a name in the API.
+func ServerlessSnapshotName(name string) string { return serverlessSnapshotPrefix + name }
+
+// SnapshotAPIName returns the name that callers know for the Name of any snapshot.
+func SnapshotAPIName(name string) string { return strings.TrimPrefix(name, serverlessSnapshotPrefix) }
+
+// APIName returns the name that callers know.
+func (r *Snapshot) APIName() string { return SnapshotAPIName(r.Name) }
+
+// Serverless reports whether the snapshot is of a serverless cache.
+func (r *Snapshot) Serverless() bool { return strings.HasPrefix(r.Name, serverlessSnapshotPrefix) }
+
+// Size returns the size of all its files.
+func (r *Snapshot) Size() (total int64) {
+	for _, size := range r.Sizes {
+		total += size
+	}
+	return total
 }
 
 const SnapshotFailed = "failed"
