@@ -77,7 +77,7 @@ func (v *visit) perform(version, action string, members url.Values) error {
 }
 
 // translations convert fields that are not members of an action. Each ignores the forms that lack its fields.
-var translations = []func(url.Values){unfold, emptyList, removeNodes, timeInUTC, portRange, nameIAMUser}
+var translations = []func(url.Values){unfold, emptyList, removeNodes, timeInUTC, portRange, nameIAMUser, serverlessMembers}
 
 // emptyList sends the list that _list names even if none of its checkboxes is checked, so that it can be cleared.
 func emptyList(form url.Values) {
@@ -116,6 +116,12 @@ var confirmations = map[string]string{
 	"DecreaseReplicaCount":                     modifying,
 	"RebootCacheCluster":                       "Reboot started.",
 	"TestFailover":                             "Failover test started: a replica replaces the primary.",
+
+	"CreateServerlessCache":         beingCreated,
+	"ModifyServerlessCache":         modifying,
+	"DeleteServerlessCache":         beingDeleted,
+	"CreateServerlessCacheSnapshot": "Backup started.",
+	"DeleteServerlessCacheSnapshot": "Backup deleted.",
 
 	"CreateSnapshot":                       "Backup started.",
 	"DeleteSnapshot":                       "Backup deleted.",

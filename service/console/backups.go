@@ -21,6 +21,11 @@ func (v *visit) backups() (*screen, error) {
 		return nil, err
 	}
 	t.Empty = "No backups. Create one on the Backups tab of a cache."
+	others, err := v.serverlessBackupTable("")
+	if err != nil {
+		return nil, err
+	}
+	t.Rows = append(t.Rows, others.Rows...)
 	return &screen{Title: "Backups", Search: true, Sections: []section{{Table: t, Live: 5}}}, nil
 }
 

@@ -175,7 +175,7 @@ func (v *visit) overview(c *cache) ([]section, error) {
 	if v.query.Get("past") == "none" {
 		return sections, nil
 	}
-	charts, err := v.metricsSection(c)
+	charts, err := v.metricsSection(c.summary)
 	return append(sections, charts), err
 }
 
@@ -203,8 +203,8 @@ func (c *cache) facts() []fact {
 	return facts
 }
 
-func (c *cache) endpointFacts() (facts []fact) {
-	for _, e := range c.Endpoints {
+func (s summary) endpointFacts() (facts []fact) {
+	for _, e := range s.Endpoints {
 		facts = append(facts, fact{strings.ToUpper(e.Name[:1]) + e.Name[1:] + " endpoint", code(e.At)})
 	}
 	return facts

@@ -15,7 +15,7 @@ import (
 	"github.com/cachesrv/cachesrv/service/api/cloudwatch"
 )
 
-// summary is the list entry of a replication group or a cache cluster.
+// summary is the list entry of a replication group, a cache cluster or a serverless cache.
 type summary struct {
 	ID, Kind, Engine, Version, Type, Status string
 	Nodes, Down                             int // all nodes, and those out of service
@@ -26,8 +26,11 @@ type summary struct {
 
 // idMember returns the name of its ID in actions, which is also its CloudWatch dimension.
 func (s summary) idMember() string {
-	if s.Kind == group {
+	switch s.Kind {
+	case group:
 		return "ReplicationGroupId"
+	case serverless:
+		return "clusterId" // only as a dimension
 	}
 	return "CacheClusterId"
 }
@@ -67,10 +70,22 @@ func (s summary) access() cell {
 
 // url returns the address of one of the cache's tabs.
 func (s summary) url(tab string) string {
-	if tab == "" {
-		return link("cache", "kind", s.Kind, "id", s.ID)
+	path, query := "cache", []string{"kind", s.Kind, "id", s.ID}
+	if s.Kind == serverless {
+		path, query = serverless, []string{"id", s.ID}
 	}
-	return link("cache", "kind", s.Kind, "id", s.ID, "tab", tab)
+	if tab != "" {
+		query = append(query, "tab", tab)
+	}
+	return link(path, query...)
+}
+
+// size describes the nodes.
+func (s summary) size() cell {
+	if s.Kind == serverless {
+		return text(serverless)
+	}
+	return text(fmt.Sprintf("%d × %s", s.Nodes, s.Type))
 }
 
 const (
@@ -113,7 +128,7 @@ func (s *summary) count(c *api.CacheCluster) {
 	}
 }
 
-// summaries returns all caches, sorted by name.
+// summaries returns the node-based caches, sorted by name.
 func (v *visit) summaries() ([]summary, error) {
 	groups, err := ask[api.DescribeReplicationGroupsOutput](v, "", "DescribeReplicationGroups")
 	if err != nil {
@@ -147,6 +162,12 @@ func (v *visit) caches() (*screen, error) {
 	if err != nil {
 		return nil, err
 	}
+	more, err := v.serverlessSummaries()
+	if err != nil {
+		return nil, err
+	}
+	list = append(list, more...)
+	slices.SortStableFunc(list, func(a, b summary) int { return strings.Compare(a.ID, b.ID) })
 	t := &table{Columns: []string{"Name", "State", "#Memory", "#Hit rate", "Engine", "Nodes", "Access", "Endpoint"}, Empty: "No caches."}
 	latest := v.latest()
 	for _, c := range list {
@@ -157,7 +178,7 @@ func (v *visit) caches() (*screen, error) {
 		if len(c.Endpoints) > 0 {
 			address = c.Endpoints[0].At
 		}
-		t.add(linked(c.ID, c.url("")), c.state(), number(memory), number(hitRate), text(c.Engine+" "+c.Version), text(fmt.Sprintf("%d × %s", c.Nodes, c.Type)), c.access(), code(address))
+		t.add(linked(c.ID, c.url("")), c.state(), number(memory), number(hitRate), text(c.Engine+" "+c.Version), c.size(), c.access(), code(address))
 	}
 	alarms, err := ask[cloudwatch.DescribeAlarmsOutput](v, cloudwatch.Model.Version, "DescribeAlarms", "StateValue", "ALARM", "MaxRecords", "100")
 	if err != nil {
@@ -171,7 +192,8 @@ func (v *visit) caches() (*screen, error) {
 	if len(names) > 0 {
 		part.Alert = page.Tab{Name: "Alarms: " + strings.Join(names, ", "), URL: link("alarms")}
 	}
-	return &screen{Title: "Caches", Search: true, Button: page.Tab{Name: "Create a cache", URL: link("create")}, Sections: []section{part}}, nil
+	return &screen{Title: "Caches", Search: true, Button: page.Tab{Name: "Create a cache", URL: link("create")},
+		OtherButton: page.Tab{Name: "Create a serverless cache", URL: link("create-serverless")}, Sections: []section{part}}, nil
 }
 
 func percent(n float64) string {

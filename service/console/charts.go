@@ -5,6 +5,7 @@ package console
 import (
 	"fmt"
 	"math"
+	"net/url"
 	"regexp"
 	"slices"
 	"time"
@@ -57,6 +58,15 @@ var chartSpecs = map[bool][]chartSpec{
 	},
 }
 
+var serverlessCharts = []chartSpec{
+	{"Storage", page.Unit{Write: page.Bytes, Step: 1024}, 1 << 20, []line{{"", "mBytesUsedForCache"}}},
+	{"ECPUs", aSecond, 10, []line{{"", "sElastiCacheProcessingUnits/PERIOD(sElastiCacheProcessingUnits)"}}},
+	{"Hit rate", inPercent, 100, []line{{"", "100*sCacheHits/(sCacheHits+sCacheMisses)"}}},
+	{"Commands", aSecond, 10, []line{{"all", "sTotalCmdsCount/PERIOD(sTotalCmdsCount)"}, {"throttled", "sThrottledCmds/PERIOD(sThrottledCmds)"}}},
+	{"Latency", inMicros, 10, []line{{"read", "aSuccessfulReadRequestLatency"}, {"write", "aSuccessfulWriteRequestLatency"}}},
+	removed, clients, network,
+}
+
 // metricName finds the metrics in an expression.
 var metricName = regexp.MustCompile(`\b([ams])([A-Z][A-Za-z]+)`)
 
@@ -72,13 +82,17 @@ type past struct {
 var pasts = []past{{"hour", time.Hour, 60}, {"3 hours", 3 * time.Hour, 60}, {"day", 24 * time.Hour, 300}, {"week", 7 * 24 * time.Hour, 1800}}
 
 // metricsSection has the charts of a cache for the time range that the query names.
-func (v *visit) metricsSection(c *cache) (part section, err error) {
+func (v *visit) metricsSection(c summary) (part section, err error) {
 	chosen := pasts[max(0, slices.IndexFunc(pasts, func(p past) bool { return p.Name == v.query.Get("past") }))]
 	part = section{Title: "Metrics (UTC)", ID: "metrics", Live: 30}
 	for _, p := range pasts {
-		part.Choices = append(part.Choices, page.Tab{Name: "Last " + p.Name, URL: link("cache", "kind", c.Kind, "id", c.ID, "past", p.Name), Current: p == chosen})
+		part.Choices = append(part.Choices, page.Tab{Name: "Last " + p.Name, URL: c.url("") + "&past=" + url.QueryEscape(p.Name), Current: p == chosen})
 	}
-	part.Charts, err = v.charts(c.idMember(), c.ID, c.Engine == memcached, chosen)
+	specs := chartSpecs[c.Engine == memcached]
+	if c.Kind == serverless {
+		specs = serverlessCharts
+	}
+	part.Charts, err = v.charts(c.idMember(), c.ID, specs, chosen)
 	if !slices.ContainsFunc(part.Charts, func(c page.Chart) bool { return !c.Empty }) {
 		part.About = "Metrics are recorded every minute. The first values of a new cache appear within two minutes."
 	}
@@ -86,12 +100,12 @@ func (v *visit) metricsSection(c *cache) (part section, err error) {
 }
 
 // charts queries all metrics of a cache, identified by its CloudWatch dimension, in one request.
-func (v *visit) charts(dimension, id string, isMemcached bool, p past) ([]page.Chart, error) {
+func (v *visit) charts(dimension, id string, specs []chartSpec, p past) ([]page.Chart, error) {
 	// An incomplete period would look like a drop.
 	to := time.Now().UTC().Add(-5 * time.Second).Truncate(time.Duration(p.period) * time.Second)
 	in := &cloudwatch.GetMetricDataInput{StartTime: to.Add(-p.length), EndTime: to, ScanBy: "TimestampAscending"}
 	asked := map[string]bool{}
-	for _, one := range chartSpecs[isMemcached] {
+	for _, one := range specs {
 		for _, l := range one.lines {
 			for _, m := range metricName.FindAllStringSubmatch(l.of, -1) {
 				if asked[m[0]] {
@@ -111,7 +125,7 @@ func (v *visit) charts(dimension, id string, isMemcached bool, p past) ([]page.C
 	}
 	var all []page.Chart
 	results := out.MetricDataResults
-	for _, one := range chartSpecs[isMemcached] {
+	for _, one := range specs {
 		var lines []page.Series
 		for _, l := range one.lines {
 			values := make([]float64, int(p.length.Seconds())/p.period)

@@ -47,8 +47,12 @@ func costSections(report *api.DescribeCostsOutput) []section {
 	slices.SortStableFunc(report.Caches, func(a, b api.CacheCost) int { return cmp.Compare(b.MonthlyCost, a.MonthlyCost) })
 	for _, c := range report.Caches {
 		of, nodes, total := summary{ID: c.CacheId, Kind: group}, text(fmt.Sprintf("%d × %s", c.Nodes, c.CacheNodeType)), number(money.format(c.MonthlyCost))
-		if c.SourceType == "cache-cluster" {
+		tab := "scaling"
+		switch c.SourceType {
+		case "cache-cluster":
 			of.Kind = cluster
+		case serverlessSource:
+			of.Kind, nodes, tab = serverless, text(serverless), "settings"
 		}
 		if c.ReservedNodes > 0 {
 			nodes.Note = fmt.Sprintf("%d reserved", c.ReservedNodes)
@@ -57,7 +61,7 @@ func costSections(report *api.DescribeCostsOutput) []section {
 			total.Note = "a price is missing"
 		}
 		savings += max(c.MonthlySavings, 0)
-		caches.add(linked(c.CacheId, of.url("scaling")), nodes, number(money.format(c.NodeCost)), number(money.format(c.BackupCost)), total, prose(c.Advice))
+		caches.add(linked(c.CacheId, of.url(tab)), nodes, number(money.format(c.NodeCost)), number(money.format(c.BackupCost)), total, prose(c.Advice))
 	}
 	first := section{Facts: []fact{{"Total per month", cell{Text: money.format(report.MonthlyCost)}}}, Table: caches}
 	for _, part := range []struct {

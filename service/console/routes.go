@@ -18,6 +18,8 @@ func routes() []route {
 		{"", "Resources", "Caches", (*visit).caches},
 		{"cache", "", "Caches", (*visit).cache},
 		{"create", "", "Caches", (*visit).create},
+		{serverless, "", "Caches", (*visit).serverless},
+		{"create-serverless", "", "Caches", (*visit).createServerless},
 		{"backups", "Resources", "Backups", (*visit).backups},
 		{"parameter-groups", "Resources", "Parameter groups", (*visit).parameterGroups},
 		{"parameter-group", "", "Parameter groups", (*visit).parameterGroup},

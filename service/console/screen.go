@@ -18,6 +18,7 @@ type screen struct {
 	Title, About string
 	Heading      *page.Heading // replaces the title on the page of one resource
 	Button       page.Tab      // the main link, next to the title
+	OtherButton  page.Tab      // a second one
 	Search       bool          // a search box filters the rows of all tables
 	Sections     []section
 	Creation     *creation // shown instead of sections
@@ -167,7 +168,7 @@ func (v *visit) complete(s *screen) {
 
 // removeForms leaves out the changes, which the API would refuse.
 func (s *screen) removeForms() {
-	s.Button, s.About = page.Tab{}, strings.TrimSpace(s.About+" Your access key is read-only.")
+	s.Button, s.OtherButton, s.About = page.Tab{}, page.Tab{}, strings.TrimSpace(s.About+" Your access key is read-only.")
 	for i := range s.Sections {
 		part := &s.Sections[i]
 		part.Forms = nil

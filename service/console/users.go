@@ -116,7 +116,7 @@ func (v *visit) userGroups() (*screen, error) {
 	}
 	t := &table{Columns: []string{"User group", "Engine", "Users", "Used by"}, Empty: "No user groups."}
 	for _, g := range out.UserGroups {
-		t.add(linked(g.UserGroupId, link("user-group", "id", g.UserGroupId)), text(g.Engine), listed(g.UserIds), listed(g.ReplicationGroups)).Actions = []form{
+		t.add(linked(g.UserGroupId, link("user-group", "id", g.UserGroupId)), text(g.Engine), listed(g.UserIds), listed(slices.Concat(g.ReplicationGroups, g.ServerlessCaches))).Actions = []form{
 			removal("", "DeleteUserGroup", "the user group "+g.UserGroupId, "UserGroupId", g.UserGroupId),
 		}
 	}
@@ -156,7 +156,7 @@ func (v *visit) userGroup() (*screen, error) {
 			others = append(others, u)
 		}
 	}
-	part := section{Facts: []fact{{"Engine", text(g.Engine)}, {"Used by", listed(g.ReplicationGroups)}}, Table: userTable(members, func(u *api.User) []form {
+	part := section{Facts: []fact{{"Engine", text(g.Engine)}, {"Used by", listed(slices.Concat(g.ReplicationGroups, g.ServerlessCaches))}}, Table: userTable(members, func(u *api.User) []form {
 		return []form{{Action: "ModifyUserGroup", Hidden: []string{"UserGroupId", g.UserGroupId, "UserIdsToRemove.member.1", u.UserId}, Button: "Remove", Danger: true,
 			Confirm: "Remove " + u.UserId + " from " + g.UserGroupId + "? It loses access to the group's caches."}}
 	})}
