@@ -17,7 +17,7 @@ var mayImport = map[string][]string{
 	"engine":           {"core", "config"},
 	"engine/redis":     {"engine", "core", "config"},
 	"engine/memcached": {"engine", "core", "config"},
-	"service":          {"engine", "engine/redis", "core", "config"},
+	"service":          {"engine", "engine/redis", "engine/memcached", "core", "config"},
 }
 
 // partOf gives the longest part that holds a package, "" for none.

@@ -61,15 +61,23 @@ func cmdFLUSHALL(x *call) string {
 	if x.e.set.noFlush {
 		return replyNoFlush
 	}
-	seconds := int64(0)
-	if n := len(x.args); n > 1 && !(n == 2 && x.quiet) {
+	if reply := flushArgs(x); reply != "" {
+		return reply
+	}
+	x.flushIn(x.seconds)
+	return replyOK
+}
+
+// flushArgs reads [<delay>].
+func flushArgs(x *call) string {
+	x.seconds = 0
+	if n := len(x.args); n > 1 && (n > 2 || !x.quiet) {
 		var ok bool
-		if seconds, ok = parseExpiry(x.args[1]); !ok {
+		if x.seconds, ok = parseExpiry(x.args[1]); !ok {
 			return replyBadExptime
 		}
 	}
-	x.flushIn(seconds)
-	return replyOK
+	return ""
 }
 
 // cmdMEMLIMIT sets the limit in megabytes; the store gets below it by evicting as it is written to.

@@ -52,12 +52,18 @@ func (x *call) request(in []byte, nl int) int {
 func (x *call) unknown(line []byte) {
 	x.args = split(x.w.Args[:0], line, 0)
 	x.w.Args = x.args
-	if n := len(x.args); n > 0 && bytes.HasPrefix(x.last(), []byte("HTTP/")) && !maskedByFirstLetter(x.args[0]) {
+	if isHTTP(x.args) {
 		x.e.log.Warn("closed a connection that sent an HTTP request", "conn", x.s.c.ID)
 		x.s.close("HTTP request")
 		return
 	}
 	x.write(replyError)
+}
+
+// isHTTP reports whether the words of a line without a command are those of an HTTP request.
+func isHTTP(words [][]byte) bool {
+	n := len(words)
+	return n > 0 && bytes.HasPrefix(words[n-1], []byte("HTTP/")) && !maskedByFirstLetter(words[0])
 }
 
 // maskedByFirstLetter tells whether the original answers ERROR to an unknown word without looking for HTTP: it does
@@ -147,13 +153,18 @@ func (x *call) takeBody(reply string, in []byte, at int) (string, int) {
 		return "", 0
 	}
 	x.body = in[at : end-2]
-	if in[end-2] != '\r' || in[end-1] != '\n' {
-		if in[end-1] != '\n' {
-			x.s.state = inResync
-		}
-		reply = replyBadChunk
+	return x.s.checkBodyEnd(in[:end]), end
+}
+
+// checkBodyEnd returns the error reply for a request whose body does not end with \r\n.
+func (s *session) checkBodyEnd(request []byte) string {
+	n := len(request)
+	if request[n-1] != '\n' {
+		s.state = inResync
+	} else if request[n-2] == '\r' {
+		return ""
 	}
-	return reply, end
+	return replyBadChunk
 }
 
 // run locks the key's shard, if the row has a key, and runs the handler.

@@ -85,6 +85,11 @@ const headerSize = 48 + 1 + 2
 
 // fits tells whether an item of this shape is within -I.
 func (r *rules) fits(key, size int, flags uint32) bool {
+	return r.itemSize(key, size, flags) <= r.itemMax
+}
+
+// itemSize is the size that counts toward -I.
+func (r *rules) itemSize(key, size int, flags uint32) int {
 	total := headerSize + key + size
 	if flags != 0 {
 		total += 4
@@ -92,5 +97,5 @@ func (r *rules) fits(key, size int, flags uint32) bool {
 	if !r.noCAS {
 		total += 8
 	}
-	return total <= r.itemMax
+	return total
 }
