@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
@@ -59,7 +60,17 @@ func (m *Mesh) Call(ctx context.Context, region, method string, request []byte) 
 	if err != nil {
 		return nil, err
 	}
-	response, err := m.transport.RoundTrip(r)
+	link := m.reserve(r.URL.Host)
+	fresh := link == nil
+	if fresh {
+		if link, err = m.connect(r); err != nil {
+			return nil, unreachable(region, err)
+		}
+	}
+	response, err := link.RoundTrip(r)
+	if fresh {
+		defer m.keep(r.URL.Host, link, err == nil)
+	}
 	if err != nil {
 		return nil, unreachable(region, err)
 	}
@@ -81,6 +92,32 @@ func (m *Mesh) Call(ctx context.Context, region, method string, request []byte) 
 		return nil, errors.New(failure.Message)
 	}
 	return nil, failure
+}
+
+// reserve returns the established connection to a host from urlOf, or nil.
+func (m *Mesh) reserve(host string) *http.ClientConn {
+	m.mu.Lock()
+	link := m.links[host]
+	m.mu.Unlock()
+	if link == nil || link.Reserve() != nil {
+		return nil
+	}
+	return link
+}
+
+// keep stores a new connection for later calls, or closes it. Only a response shows that the other side has accepted this
+// service's key, so the pool of http.Transport would let later calls fail for a refusal that is no longer current.
+func (m *Mesh) keep(host string, link *http.ClientConn, answered bool) {
+	m.mu.Lock()
+	maps.DeleteFunc(m.links, func(_ string, old *http.ClientConn) bool { return old.Err() != nil })
+	kept := answered && !m.stopped && m.links[host] == nil
+	if kept {
+		m.links[host] = link
+	}
+	m.mu.Unlock()
+	if !kept {
+		link.Close()
+	}
 }
 
 func unreachable(region string, cause error) error {

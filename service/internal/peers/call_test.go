@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -115,6 +116,23 @@ func TestOnlyPairedKeysAreAccepted(t *testing.T) {
 	check(t, err)
 	check(t, eu.Records.Regions().Remove(us.Region))
 	refused("a connection that outlived its pairing", us, eu.Region)
+}
+
+func TestLinkWorksAsSoonAsBothSidesArePaired(t *testing.T) {
+	us, eu := newRegion(t, "us-east-1"), newRegion(t, "eu-west-1")
+	us.trust(t, eu)
+	var refused sync.WaitGroup
+	for range 8 {
+		refused.Go(func() {
+			if _, err := us.Ping(t.Context(), eu.Region); !errors.Is(err, ErrUnreachable) {
+				t.Errorf("before the other side is paired: %v", err)
+			}
+		})
+	}
+	refused.Wait()
+	eu.trust(t, us)
+	_, err := us.Ping(t.Context(), eu.Region)
+	check(t, err)
 }
 
 func TestCancelingACallCancelsItsHandler(t *testing.T) {

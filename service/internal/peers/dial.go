@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"net"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -30,6 +31,11 @@ func urlOf(r *records.Region, path string) string {
 		fixed = crc32.ChecksumIEEE([]byte(strings.Join(r.Addresses, " ")))
 	}
 	return fmt.Sprintf("https://%s.%x%s", r.Fingerprint, fixed, path)
+}
+
+// connect opens a new connection for a request to a URL from urlOf.
+func (m *Mesh) connect(r *http.Request) (*http.ClientConn, error) {
+	return m.transport.NewClientConn(r.Context(), "https", net.JoinHostPort(r.URL.Host, "443"))
 }
 
 // dial connects to the region in a host:port from urlOf. A completed handshake proves that its leader was reached.

@@ -43,7 +43,8 @@ type Mesh struct {
 	incoming  *proxy.Queue
 	running   sync.WaitGroup // see enter
 
-	mu        sync.Mutex // guards the fields below; no other lock is taken while it is held
+	mu        sync.Mutex                  // guards the fields below
+	links     map[string]*http.ClientConn // for calls, by the host in urlOf; each closes when it is idle or silent
 	handlers  map[string]Handler
 	preferred map[string]string    // by region: the address that last answered first
 	warned    map[string]time.Time // by group: when the failure of a tunnel was last logged
@@ -60,7 +61,7 @@ const (
 // New returns a Mesh that has no goroutines yet.
 func New(ctx context.Context, o Options) *Mesh {
 	m := &Mesh{Options: o, ctx: ctx, incoming: proxy.NewQueue(o.Address), handlers: map[string]Handler{},
-		preferred: map[string]string{}, warned: map[string]time.Time{}}
+		links: map[string]*http.ClientConn{}, preferred: map[string]string{}, warned: map[string]time.Time{}}
 	client := http2Config()
 	client.MaxReceiveBufferPerStream = tunnelWindow
 	m.transport = &http.Transport{
@@ -116,10 +117,13 @@ func (m *Mesh) Run() {
 
 	m.incoming.Close()
 	server.Close()
-	m.transport.CloseIdleConnections()
 	m.mu.Lock()
-	m.stopped = true
+	links := m.links
+	m.links, m.stopped = nil, true
 	m.mu.Unlock()
+	for _, link := range links {
+		link.Close()
+	}
 	m.running.Wait()
 }
 

@@ -87,7 +87,7 @@ func (m *Mesh) openTunnel(ctx context.Context, to string, node net.Conn) error {
 	if err != nil {
 		return err
 	}
-	link, err := m.transport.NewClientConn(ctx, "https", net.JoinHostPort(r.URL.Host, "443"))
+	link, err := m.connect(r)
 	if err != nil {
 		return err
 	}
