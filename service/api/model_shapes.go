@@ -267,6 +267,8 @@ type GlobalReplicationGroupMember struct {
 	Role                   string
 	AutomaticFailover      string `enum:"enabled,disabled,enabling,disabling"`
 	Status                 string
+	LinkStatus             string
+	ReplicationLagSeconds  *float64
 }
 
 type Host struct {

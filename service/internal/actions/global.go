@@ -272,8 +272,9 @@ func renderGlobal(s *state.State, g *records.GlobalDatastore) *api.GlobalReplica
 		}
 	}
 	for _, m := range g.Members {
+		link, lag := global.LinkOf(s, g, m)
 		out.Members = append(out.Members, api.GlobalReplicationGroupMember{ReplicationGroupId: m.Group, ReplicationGroupRegion: m.Region, Role: globalRole(g, m.Token),
-			AutomaticFailover: enabled(g.Spec.AutomaticFailover), Status: global.MemberStatus(s, g, m)})
+			AutomaticFailover: enabled(g.Spec.AutomaticFailover), Status: global.MemberStatus(s, g, m), LinkStatus: link, ReplicationLagSeconds: lag})
 	}
 	return out
 }
