@@ -37,12 +37,12 @@ var networks = make(chan int, 1)
 
 func init() { networks <- 10 }
 
-func newService(t *testing.T) *service {
+func newService(t *testing.T, args ...string) *service {
 	t.Helper()
 	harness.NeedApart(t)
 	n := <-networks
 	networks <- n + 1
-	s := &service{T: t, Caches: harness.Caches{T: t, At: fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t))}, dir: t.TempDir(), addresses: fmt.Sprintf("127.%d.0.0/16", n), program: harness.Bin(t), log: &harness.Output{}}
+	s := &service{T: t, Caches: harness.Caches{T: t, At: fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t))}, dir: t.TempDir(), addresses: fmt.Sprintf("127.%d.0.0/16", n), program: harness.Bin(t), args: args, log: &harness.Output{}}
 	t.Cleanup(func() {
 		s.kill()
 		if out, err := exec.Command(harness.Bin(t), "service", "stop", "--dir="+s.dir).CombinedOutput(); err != nil {
