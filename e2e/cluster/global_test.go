@@ -43,13 +43,14 @@ func TestSecondaryRegion(t *testing.T) {
 	eastA, eastB := region(t, "--global-role=primary", "--global-secondaries=west", "--cluster-allow-replica-migration=no")
 	westA, westB := region(t, secondary...)
 	awaitReply(t, eastA, "OK", "SET", key, "first")
-	followRegion(t, westA, eastA)
-	awaitReply(t, westA, "first", "GET", key)
 	awaitReply(t, westA, "READONLY", "SET", key, "v")
 
-	// The target's link is down, so the source must keep the keys, also for a full sync.
+	// The secondary has no links yet, so the source must keep the keys, and send them in its full sync.
 	tell(t, eastA, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 8192, 16383, "NODE", tell(t, eastB, "CLUSTER", "MYID"))
 	awaitReply(t, eastB, "OK", "SET", key, "second")
+	eastA.AwaitInfo(t, "global_foreign_keys", "1")
+	followRegion(t, westA, eastA)
+	westA.AwaitInfo(t, "global_link_status", "up")
 	awaitReply(t, eastA, "OK", "SET", "{b}k", "later")
 	awaitReply(t, westA, "later", "GET", "{b}k")
 	if got, keys := tell(t, westA, "GET", key), tell(t, eastA, "DBSIZE"); got != "first" || keys != "1" {

@@ -148,7 +148,8 @@ func TestForcedFailoverBetweenRegionsSavesACopy(t *testing.T) {
 	west.become("primary", 2, nil)
 	east.c.want("+OK\r\n", "set", "k", "unreplicated")
 	west.c.want("+OK\r\n", "flushall") // an empty upstream with a common history is no accident
-
+	west.become("fenced", 2, nil)
+	west.become("primary", 2, nil) // even if INFO no longer shows that history
 	full := faults.Full(0)
 	east.disk.Add(full)
 	east.become("secondary", 2, west)

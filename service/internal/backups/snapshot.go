@@ -111,7 +111,13 @@ func saveShard(s *state.State, r *records.Snapshot, id string) (size int64, err 
 			from = c.Shard(id).Primary
 		}
 		if err = readyToSave(s, c, from, r.Final); err == nil {
+			err = checkMemberSlots(s, c, from, r.Of.Shard(id))
+		}
+		if err == nil {
 			size, err = saveAndFetch(s, c, from, snapshotPath(s, r.Name, id))
+		}
+		if err == nil {
+			err = checkMemberSlots(s, c, from, r.Of.Shard(id))
 		}
 		if err == nil {
 			return size, nil

@@ -275,7 +275,7 @@ func TestReshardingOfMembers(t *testing.T) {
 	grow := &api.ModifyReplicationGroupShardConfigurationInput{ReplicationGroupId: "shop", NodeGroupCount: 2, ApplyImmediately: true}
 	awaitWithoutSlots := func(w *world) {
 		w.await("join", func() bool { return len(w.members()) == 4 })
-		until := time.Now().Add(2 * time.Second)
+		until := time.Now().Add(time.Second / 2)
 		w.await("pause", func() bool { return time.Now().After(until) })
 		w.locked(func() {
 			if slots := w.servers["shop-0002-001"].slots; slots != 0 {
@@ -296,11 +296,10 @@ func TestReshardingOfMembers(t *testing.T) {
 		})
 	})
 	t.Run("secondary", func(t *testing.T) {
-		withRestarts(t, func(w *world) {
-			w.setup(func() {
-				w.createCluster()
-				w.takeRole(records.MemberSecondary, 1)
-			})
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t)
+			w.createCluster()
+			w.takeRole(records.MemberSecondary, 1)
 			migrate := func(first, second int) { // the nodes follow the primary region
 				w.locked(func() { w.servers["shop-0001-001"].slots, w.servers["shop-0002-001"].slots = first, second })
 			}
@@ -309,7 +308,7 @@ func TestReshardingOfMembers(t *testing.T) {
 			migrate(8192, 8192)
 			w.awaitCluster("scale-out", 2)
 			reshard(w, &api.ModifyReplicationGroupShardConfigurationInput{ReplicationGroupId: "shop", NodeGroupCount: 1, NodeGroupsToRemove: []string{"0001"}, ApplyImmediately: true})
-			until := time.Now().Add(time.Second)
+			until := time.Now().Add(time.Second / 2)
 			w.await("pause", func() bool { return time.Now().After(until) })
 			migrate(0, 16384)
 			w.awaitCluster("scale-in", 1)

@@ -66,6 +66,9 @@ type GlobalInfo struct {
 	Lag       time.Duration
 	Missing   int64  // the secondary regions that have not reported their slots to it
 	SavedCopy string // the file that it last saved before a full sync from the primary region
+
+	Slots       string // cluster mode: those of its shard
+	ForeignKeys int64  // cluster mode: its keys in other slots
 }
 
 func ParseInfo(info string) Info {
@@ -86,7 +89,7 @@ func ParseInfo(info string) Info {
 	s.ReplID, s.PrevReplID, s.PrevOffset = lines["master_replid"], lines["master_replid2"], number("second_repl_offset")-1
 	s.Global = GlobalInfo{Role: lines["global_role"], Epoch: uint64(number("global_epoch")), Upstream: lines["global_upstream"], LinkUp: lines["global_link_status"] == "up",
 		Syncing: lines["global_link_status"] == "sync", LinkError: lines["global_link_error"], Lag: time.Duration(number("global_lag_ms")) * time.Millisecond,
-		Missing: number("global_secondaries_missing"), SavedCopy: lines["global_discarded_file"]}
+		Missing: number("global_secondaries_missing"), SavedCopy: lines["global_discarded_file"], Slots: lines["global_slots"], ForeignKeys: number("global_foreign_keys")}
 	s.Global.Leads = lines["global_link_status"] != "" || lines["global_secondaries_missing"] != ""
 	if s.Global.Leads && s.Global.Role != string(records.MemberPrimary) {
 		s.Writable = s.HasQuorum // it leads its shard as a writable primary would

@@ -106,12 +106,15 @@ func (s MemberState) HasReached(final MemberState) bool {
 		has := s.Shards[id]
 		contains := has.ReplID == want.ReplID && has.Offset >= want.Offset ||
 			has.FormerID == want.ReplID && min(has.FormerEnd, has.Offset) >= want.Offset
-		if !contains || slotSet(has.Slots) != slotSet(want.Slots) {
+		if !contains || !SameSlots(has.Slots, want.Slots) {
 			return false
 		}
 	}
 	return true
 }
+
+// SameSlots reports whether two lists of ranges have the same slots.
+func SameSlots(a, b string) bool { return slotSet(a) == slotSet(b) }
 
 func slotSet(text string) (set core.Slots) {
 	for first, last := range SlotRanges(text) {

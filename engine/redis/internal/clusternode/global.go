@@ -33,10 +33,10 @@ func (n shard) SlotsReleased() {
 	})
 }
 
-// foreignSlots returns the slots to hide in a region that refuses writes. Its streams contain the keys that the primary
-// region imports and has yet to remove, which another shard serves here.
+// foreignSlots returns the slots to hide on a member that runs no migrations itself. Its stream contains the keys that
+// the writable primary imports or has yet to remove, which another shard serves.
 func (n *Node) foreignSlots() (slots core.Slots) {
-	if n.On && n.repl.Global.ReadOnly() {
+	if g := &n.repl.Global; n.On && (g.ReadOnly() || g.Member() && !n.Routes.Load().IsPrimary) {
 		slots.Add(0, core.SlotCount-1)
 		slots.Leave(new(shard{n}.OwnSlots()))
 	}

@@ -78,6 +78,9 @@ func (g *Global) followSettings() {
 // ReadOnly reports whether this server's region refuses writes.
 func (g *Global) ReadOnly() bool { return g.config.Load().readOnly() }
 
+// Member reports whether this server is in a global datastore.
+func (g *Global) Member() bool { return g.config.Load().member() }
+
 // start is called once the server has its first role. It applies what has changed while the data was loading.
 func (g *Global) start() {
 	if g.config.Load().member() {

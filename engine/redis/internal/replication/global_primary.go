@@ -17,14 +17,16 @@ import (
 type regionRequest struct {
 	Region string
 	Epoch  int64
-	Probe  bool           `json:",omitempty"` // the fields below are set
 	ID     string         `json:",omitempty"` // the position of the head's data
 	Offset uint64         `json:",omitempty"`
-	Slots  cluster.Ranges `json:",omitempty"` // those that its shard serves
+	Probe  bool           `json:",omitempty"`
+	Slots  cluster.Ranges `json:",omitempty"` // in a probe: those that its shard serves
 }
 
-// regionResponse is the reply to a probe.
+// regionResponse is the reply. Only that to a probe has the fields after Fork.
 type regionResponse struct {
+	Fork *uint64 `json:",omitempty"` // where the head's history ends here, if it is an earlier one; INFO shows only the latest
+
 	ID    string // the end of the stream
 	End   uint64
 	Age   time.Duration  // of the first change after the head's position; 0 if there is none, negative if it is unknown
@@ -62,6 +64,11 @@ func (c Request) serveRegion(text []byte) error {
 	}
 	c.handshake.region, c.handshake.epoch = oneLine(q.Region), q.Epoch
 	var a regionResponse
+	for _, earlier := range c.mgr.Changes.History().Was {
+		if earlier.ID == q.ID {
+			a.Fork = &earlier.End
+		}
+	}
 	if q.Probe {
 		a.Slots = g.exchangeSlots(q.Region, q.Slots.Set()) // first: the imports of these slots precede the end
 		history := c.mgr.Changes.History()

@@ -40,8 +40,12 @@ var errPrimaryBehind = errors.New("this server has more of the replication strea
 // vetPrimary is called before PSYNC, with the primary's history. Its error aborts the attempt.
 func (l *primaryLink) vetPrimary(conn *psync.Conn, hello *psync.Hello, a *psync.Answer) error {
 	if l.upstream != nil {
-		if _, err := l.upstream.exchange(conn, regionRequest{}); err != nil {
+		response, err := l.upstream.exchange(conn, regionRequest{ID: hello.ID, Offset: hello.Offset})
+		if err != nil {
 			return err
+		}
+		if response.Fork != nil {
+			a.Known, a.Forked = true, min(*response.Fork, hello.Offset)
 		}
 	}
 	// A head writes nothing itself. If it is behind, it will catch up from its upstream or begin another history.

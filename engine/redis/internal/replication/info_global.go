@@ -4,7 +4,10 @@ package replication
 
 import (
 	"strconv"
+	"strings"
 
+	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/cluster"
 	"github.com/cachesrv/cachesrv/engine/stat"
 )
 
@@ -57,6 +60,28 @@ var globalRows = []infoRow{
 		}
 		return r.mgr.Global.missingRegions()
 	}),
+	stat.Text("global_slots", asClusterMember(func(_ *Manager, own *core.Slots) any {
+		return unlessEmpty(strings.ReplaceAll(cluster.RangesOf(own).String(), " ", ","))
+	})),
+	stat.Gauge("global_foreign_keys", "Keys in slots that this node's shard does not serve: being imported, or kept for a secondary region.", "", asClusterMember(func(mgr *Manager, own *core.Slots) any {
+		keys := 0
+		for slot := range core.SlotCount {
+			if !own.Has(slot) {
+				keys += mgr.store.InSlot(slot)
+			}
+		}
+		return keys
+	})),
+}
+
+// asClusterMember shows a row only on a member in cluster mode. read gets the slots of its shard.
+func asClusterMember(read func(mgr *Manager, own *core.Slots) any) func(*Report) any {
+	return func(r *Report) any {
+		if !r.global.member() || !r.mgr.clustered() {
+			return nil
+		}
+		return read(r.mgr, new(r.mgr.Cluster.OwnSlots()))
+	}
 }
 
 // asSecondaryHead shows a row only on the primary of a secondary region. Its link may be nil.

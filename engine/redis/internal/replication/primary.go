@@ -120,7 +120,7 @@ func (r *Primary) activate() bool {
 // a full sync.
 func (r *Primary) stopIfIdle() (ended bool) {
 	ttl := time.Duration(r.mgr.settings.Int("repl-backlog-ttl")) * time.Second
-	if _, _, follows := r.mgr.Replica.PrimaryAddr(); ttl == 0 || follows || r.mgr.Global.config.Load().member() || !r.stream.TryLock() {
+	if _, _, follows := r.mgr.Replica.PrimaryAddr(); ttl == 0 || follows || r.mgr.Global.Member() || !r.stream.TryLock() {
 		return false
 	}
 	defer r.stream.Unlock()

@@ -24,7 +24,7 @@ const (
 // managed reports whether a group, a cluster or the service chooses this server's primary. No operator has then asked
 // for the data to be replaced.
 func (f *Replica) managed() bool {
-	return f.mgr.Group.On || f.mgr.Group.Leases.Load() || f.mgr.settings.Get("sockets-from") != "" || f.mgr.Global.config.Load().member()
+	return f.mgr.Group.On || f.mgr.Group.Leases.Load() || f.mgr.settings.Get("sockets-from") != "" || f.mgr.Global.Member()
 }
 
 // saveUnique saves the data to a file unless the primary is known to have all of it. After an error the data must not
