@@ -58,14 +58,15 @@ func planFailover(ctx context.Context, s *state.State, g *records.GlobalDatastor
 		return notAssociated(g, in.PrimaryReplicationGroupId, in.PrimaryRegion)
 	case to.Token == g.Primary:
 		return api.InvalidParameterValueException.New("%s is already the primary of global datastore %s.", global.Name(to), g.ID)
-	case !to.Associated:
-		return stillAssociating(to)
 	}
 	if err := checkIdle(g); err != nil {
 		return err
 	}
 	if err := global.Exchange(ctx, s, g.UID, *to); err != nil {
 		return secondaryUnreachable(*to, err)
+	}
+	if report, _ := s.Reports.Get(g.UID, to.Token); !to.Associated && !report.Settled { // the document may be a moment behind
+		return stillAssociating(to)
 	}
 	return global.PlanFailover(s, g, to)
 }
@@ -77,7 +78,7 @@ func stillAssociating(m *records.GlobalMember) error {
 // forceFailover promotes this region without the primary region, provided that no member has heard from it for a while.
 func forceFailover(ctx context.Context, s *state.State, g *records.GlobalDatastore) error {
 	primary := g.PrimaryMember()
-	if !g.Own().Associated {
+	if c := s.Groups().Rows[g.Own().Group]; c == nil || c.Fresh {
 		return stillAssociating(g.Own())
 	}
 	for _, m := range g.Secondaries() {

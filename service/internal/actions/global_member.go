@@ -267,7 +267,13 @@ func disassociateGlobalReplicationGroup(ctx context.Context, s *state.State, in 
 		return nil, err
 	}
 	m := memberNamed(g, in.ReplicationGroupId, in.ReplicationGroupRegion)
-	if m != nil && m.Token == g.Self && primaryUnreachable(ctx, s, g) { // it learns of this when it is back
+	own := m != nil && m.Token == g.Self
+	defer func() {
+		if own && s.GlobalNamed(g.ID) == nil { // so that the caller can write at once
+			awaitSettled(ctx, s, true, m.Group)
+		}
+	}()
+	if own && primaryUnreachable(ctx, s, g) { // it learns of this when it is back
 		err := global.Leave(s, g, g.GlobalDocument, "it was disassociated while the primary region could not be reached")
 		if errors.Is(err, global.ErrStale) {
 			err = changedMeanwhile(g.ID)
@@ -275,7 +281,7 @@ func disassociateGlobalReplicationGroup(ctx context.Context, s *state.State, in 
 		return &api.DisassociateGlobalReplicationGroupOutput{GlobalReplicationGroup: renderGlobal(s, s.Globals().Rows[g.UID])}, err
 	}
 	out, err := globalDisassociation.do(ctx, s, g.ID, in)
-	if err == nil && m != nil && m.Token != g.Self { // so that the group can be deleted at once
+	if err == nil && m != nil && !own { // so that the group can be deleted at once
 		ctx, cancel := context.WithTimeout(ctx, listTimeout)
 		defer cancel()
 		_ = global.Exchange(ctx, s, g.UID, *m) // otherwise its region finds out with its own next exchange

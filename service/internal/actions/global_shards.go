@@ -100,6 +100,10 @@ func checkResharding(ctx context.Context, s *state.State, g *records.GlobalDatas
 			return secondaryUnreachable(m, err)
 		}
 	}
+	awaitGlobal(ctx, s, g.ID) // the last steps of the previous operation may be a moment behind its members
+	if now := s.GlobalNamed(g.ID); now == nil || now.Version != g.Version {
+		return global.ErrStale
+	}
 	if !global.Ready(s, g) {
 		return api.InvalidGlobalReplicationGroupStateFault.New("Global datastore %s must be available, but is %s.", g.ID, global.Status(s, g))
 	}
@@ -151,6 +155,7 @@ func mirrorShards(s *state.State, g *records.GlobalDatastore) error {
 	_, err := changeGroup(s, g.Own().Group, func(c *records.Cache) error {
 		add, retire := global.ShardChanges(g, c)
 		for _, id := range retire {
+			c.Unbalanced = true // should it be promoted before the slots have followed, it migrates them itself
 			for _, n := range c.Shard(id).Nodes {
 				n.Leaving = true
 			}

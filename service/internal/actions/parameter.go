@@ -53,7 +53,7 @@ func createCacheParameterGroup(_ context.Context, s *state.State, in *api.Create
 }
 
 func renderParameterGroup(s *state.State, g *records.ParameterGroup) *api.CacheParameterGroup {
-	return &api.CacheParameterGroup{CacheParameterGroupName: g.Name, CacheParameterGroupFamily: g.Family, Description: g.Description, ARN: s.ARN("parametergroup", g.Name)}
+	return &api.CacheParameterGroup{CacheParameterGroupName: g.Name, CacheParameterGroupFamily: g.Family, Description: g.Description, IsGlobal: globalUsing(s, g.Name) != nil, ARN: s.ARN("parametergroup", g.Name)}
 }
 
 // changeParameters applies f to a parameter group. reserves is true if f may change the reserved memory.

@@ -146,6 +146,19 @@ func TestParametersReachAllMembers(t *testing.T) {
 	})
 }
 
+// TestActionsRightAfterJoining: a caller that has waited for the new group need not wait for the datastore too.
+func TestActionsRightAfterJoining(t *testing.T) {
+	for _, request := range []any{failoverTo(eu), &api.RebalanceSlotsInGlobalReplicationGroupInput{GlobalReplicationGroupId: datastore, ApplyImmediately: true}} {
+		simulate(t, two, func(w *world) {
+			w.createGroup(2)
+			w.call(us, createRequest())
+			w.call(eu, joinRequest())
+			w.call(eu, &api.DescribeReplicationGroupsInput{ReplicationGroupId: "shop"})
+			w.call(us, request)
+		})
+	}
+}
+
 // TestLateRequestHasNoEffect repeats a forwarded failover after the roles have changed back.
 func TestLateRequestHasNoEffect(t *testing.T) {
 	simulate(t, two, func(w *world) {

@@ -80,6 +80,7 @@ func (d Draft) takeOver() {
 // promote makes a member the primary. It is listed first, followed by the previous one.
 func (d Draft) promote(token string) {
 	first := *d.MemberWith(token)
+	first.Associated = true
 	d.Members = slices.Insert(slices.DeleteFunc(d.Members, func(m records.GlobalMember) bool { return m.Token == token }), 0, first)
 	d.Primary, d.Term, d.Failover, d.Resharding = token, d.Term+1, nil, nil
 }

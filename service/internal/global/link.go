@@ -45,6 +45,9 @@ func relink(s *state.State, group string) error {
 	if next.Membership = membership(s.GlobalOf(c)); reflect.DeepEqual(next.Membership, c.Membership) {
 		return nil
 	}
+	if next.Membership == nil && c.Membership.ReadOnly() && c.Status == records.StatusAvailable { // until it accepts writes
+		next.Status = records.StatusModifying
+	}
 	return s.Groups().Put(group, &next)
 }
 
