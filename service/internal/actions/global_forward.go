@@ -135,25 +135,11 @@ func serveChecks(s *state.State) {
 	})
 }
 
-// rehearse returns the error of f in a transaction that is discarded.
-func rehearse(s *state.State, f func(s *state.State) error) error {
-	err := s.Update(func(s *state.State) error {
-		if err := f(s); err != nil {
-			return err
-		}
-		return errRehearsed
-	})
-	if errors.Is(err, errRehearsed) {
-		return nil
-	}
-	return err
-}
-
 // rehearseGlobal applies a proposed document to the local group as if that were available.
 func rehearseGlobal(s *state.State, g *records.GlobalDatastore, proposed *records.GlobalDocument) error {
 	next := &records.GlobalDatastore{GlobalDocument: *proposed, Self: g.Self}
 	used := measureMember(s, g)
-	return rehearse(s, func(s *state.State) error {
+	return s.Rehearse(func(s *state.State) error {
 		_, err := changeGroup(s, g.Own().Group, func(c *records.Cache) error {
 			c.Status = records.StatusAvailable
 			return nil

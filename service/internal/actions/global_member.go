@@ -62,7 +62,7 @@ func createSecondary(ctx context.Context, s *state.State, in *api.CreateReplicat
 	if err != nil {
 		return nil, err
 	}
-	if err := rehearse(s, func(s *state.State) error { return insertSecondary(s, in, request.Token, offer) }); err != nil {
+	if err := s.Rehearse(func(s *state.State) error { return insertSecondary(s, in, request.Token, offer) }); err != nil {
 		return nil, err
 	}
 	request.DryRun, request.UID, request.Replaces = false, offer.Document.UID, offer.Replaces
@@ -111,7 +111,7 @@ func serveJoins(s *state.State) {
 		out := &joinResponse{}
 		admit := func(s *state.State) error { return admitSecondary(s, from, in, out) }
 		if in.DryRun {
-			return out, rehearse(s, admit)
+			return out, s.Rehearse(admit)
 		}
 		return out, s.Update(admit)
 	})

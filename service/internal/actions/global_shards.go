@@ -62,7 +62,7 @@ func reshardGlobal(ctx context.Context, s *state.State, g *records.GlobalDatasto
 		}
 		return err
 	}
-	if err := rehearse(s, start); err != nil {
+	if err := s.Rehearse(start); err != nil {
 		return err
 	}
 	if err := checkSecondaries(ctx, s, g, &proposed); err != nil {

@@ -6,7 +6,6 @@ package actions
 
 import (
 	"cmp"
-	"errors"
 	"reflect"
 	"slices"
 	"strings"
@@ -148,15 +147,13 @@ func (p *modificationPlan) cache(s *state.State) *records.Cache {
 	return s.TableOf(p.key.Group).Rows[p.key.Id]
 }
 
-var errRehearsed = errors.New("the modification was only validated")
-
 // run carries out the plan. all applies the request with the plan's changes, rest applies it without them, and render
 // is given the result. A deferred request is first applied in a transaction that is discarded, so that it fails now and
 // not in the maintenance window.
 func (p *modificationPlan) run(s *state.State, all, rest func(s *state.State) error, render func(s *state.State, c *records.Cache)) error {
 	apply := all
 	if p.deferred {
-		if err := s.Update(func(s *state.State) error { return cmp.Or(all(s), errRehearsed) }); !errors.Is(err, errRehearsed) {
+		if err := s.Rehearse(all); err != nil {
 			return err
 		}
 		apply = rest

@@ -88,6 +88,7 @@ func newWorld(t *testing.T, names ...string) *world {
 }
 
 func (w *world) close() {
+	w.locked(func() { w.crashAt = 0 })
 	close(w.stop)
 	w.running.Wait()
 }
