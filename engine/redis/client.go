@@ -12,6 +12,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/iam"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/memwait"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/relay"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/tenants"
@@ -76,6 +77,9 @@ type client struct {
 	overdrawn bool // the current write was admitted though no room could be made for it
 	bundled   bool // the journal has got a MULTI for the current command and what observers attach to it
 	writesKey bool // inside WriteKey
+
+	// For maxmemory-wait: before a request is admitted, and when it then turns out to need more.
+	waitToBegin, waitToFinish memwait.Wait
 
 	calledFor *callOrigin // only in a call from another shard on behalf of a user
 }

@@ -25,6 +25,8 @@ func cachesrvCommands() []*command.Row {
 		{Name: "advise", Arity: 2, Flags: command.Admin | command.NoScript | command.Loading | command.Stale | command.Free, Run: server(cmdCACHESRVADVISE), Since: "7.2.0", Cost: "O(1)",
 			Tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
 			Sum:  "Estimates the hit rate with half and double the memory, and with other policies."},
+		{Name: "watch-memory", Arity: 2, Flags: command.Admin | command.NoScript | command.NoMulti | command.Loading | command.Stale | command.Free, Run: server(cmdCACHESRVWATCHMEMORY), Since: "7.2.0", Cost: "O(1)",
+			Sum: "Makes this the connection that receives an integer, the bytes needed, while a write waits because of maxmemory-wait."},
 		{Name: "help", Arity: 2, Flags: command.Loading | command.Stale | command.Free, Since: "7.2.0", Cost: "O(1)", Sum: "Lists the subcommands.", Run: server(cmdCACHESRVHELP)},
 	})}}
 }
@@ -112,6 +114,7 @@ func cmdCACHESRVHELP(c *client) error {
 		"LIMIT SET <user> [COMMANDS <n>] [BYTES <n>] [CONNECTIONS <n>] [VALUE-SIZE <bytes>] | DEL <user> | LIST", "    Limit a user; rates are per second.",
 		"QUOTA SET <name> PREFIX <prefix> MAXMEMORY <bytes> [MAXKEYS <n>] [POLICY evict|reject] | DEL <name> | LIST", "    Limit the keys with a prefix.",
 		"TOP [PREFIXES|BIGKEYS|HOTKEYS|TYPES] [COUNT <count>]", "    Report memory use and hot keys, <count> lines per section (default: 10). A line with # describes",
-		"    the section's source data. In other lines the name comes last and extends to the end of the line.")
+		"    the section's source data. In other lines the name comes last and extends to the end of the line.",
+		"WATCH-MEMORY", "    Receive the bytes that a write needs while it waits because of maxmemory-wait.")
 	return nil
 }

@@ -182,7 +182,9 @@ func (c *client) request() *command.Row {
 	err = c.execute(cmd)
 	if err == errRoom {
 		c.W.Out = c.W.Out[:mark]
-		err = c.withRoom(cmd)
+		if err = c.withRoom(cmd); err == command.ErrOOM && c.suspendForRoom(&c.waitToFinish, c.short) {
+			return nil
+		}
 	}
 	if err == errHeld {
 		c.route.Asked = false // when it comes again, ASKING counts for it once more
@@ -306,8 +308,11 @@ func (c *client) admit(cmd *command.Row) error {
 			return err
 		}
 	}
+	if c.e.shared.RoomWait.On() && c.awaitsRoom(cmd) {
+		return nil
+	}
 	if cmd.Flags&command.Write != 0 {
-		if err := c.makeRoom(cmd); err != nil {
+		if err := c.makeRoom(cmd); err != nil && (err != command.ErrOOM || !c.suspendForRoom(&c.waitToFinish, int64(c.estimate(cmd)))) {
 			return err
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/psync"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/memwait"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 )
 
@@ -130,11 +131,8 @@ func (f *slotFetch) apply(n int) error {
 	if f.leaving() {
 		return ErrTargetLeaving
 	}
-	f.room.Enter()
-	err := f.room.MakeRoom(2 * n)
-	f.room.Leave()
-	if err != nil {
-		return errTargetOOM
+	if err := f.makeRoom(2 * n); err != nil {
+		return err
 	}
 	taken, err := f.to.Feed(f.in.Buf, f.pos)
 	f.pos += int64(taken)
@@ -152,6 +150,21 @@ func (f *slotFetch) apply(n int) error {
 		return nil
 	}
 	return f.acknowledge()
+}
+
+// makeRoom evicts for n more bytes, or waits for a higher limit as a client's write would.
+func (f *slotFetch) makeRoom(n int) error {
+	for wait := (memwait.Wait{}); ; time.Sleep(memwait.Interval) {
+		f.room.Enter()
+		err := f.room.MakeRoom(n)
+		f.room.Leave()
+		if err == nil {
+			return nil
+		}
+		if f.j.over() || f.leaving() || !f.j.Owner.node.shared.RoomWait.Retry(&wait, int64(n)) {
+			return errTargetOOM
+		}
+	}
 }
 
 // seen records a GETACK from the source.

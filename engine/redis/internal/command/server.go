@@ -13,6 +13,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/internal/invalidation"
 	"github.com/cachesrv/cachesrv/engine/internal/quota"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/memwait"
 	"github.com/cachesrv/cachesrv/engine/redis/value"
 )
 
@@ -40,6 +41,7 @@ type Server struct {
 	closed sync.Once
 
 	Quotas        quota.Manager
+	RoomWait      memwait.Gate
 	Events        Events
 	ExpiredFields atomic.Int64
 	indexHeap     atomic.Int64 // see CountIndexMemory
@@ -57,6 +59,7 @@ func (s *Server) Init(store *core.Store, settings *config.Settings, log hclog.Lo
 	s.MaxBulk = settings.Value("proto-max-bulk-len")
 	s.Compress = settings.Value("rdbcompression")
 	s.HLLLimit = settings.Value("hll-sparse-max-bytes")
+	s.RoomWait.Init(store, settings)
 	s.MaxReply = usualMaxReply
 }
 

@@ -1,0 +1,47 @@
+// Writes that wait for a higher memory limit; see package memwait.
+
+package redis
+
+import (
+	"time"
+
+	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/memwait"
+)
+
+// awaitsRoom suspends a request that may add more than fits, and reports whether it has. Nothing may be locked.
+func (c *client) awaitsRoom(cmd *command.Row) bool {
+	if cmd.Flags&command.DenyOOM == 0 && (cmd != c.e.table.Exec && cmd.Declares == nil || !c.mayChange(cmd, c.Args)) {
+		return false
+	}
+	need := int64(c.estimate(cmd))
+	if cmd == c.e.table.Exec && c.multi != nil {
+		need += int64(c.multi.held)
+	}
+	if c.Tx.Fits(need + memwait.Margin) {
+		c.waitToBegin.End()
+		return false
+	}
+	return c.suspendForRoom(&c.waitToBegin, need)
+}
+
+// suspendForRoom has the current request fed again shortly, unless it has waited long enough.
+func (c *client) suspendForRoom(w *memwait.Wait, need int64) bool {
+	if c.conn == nil || !c.e.shared.RoomWait.Retry(w, need) {
+		return false
+	}
+	c.parked, c.route.Asked = true, false
+	c.conn.Suspend()
+	conn, log := c.conn, c.e.log
+	time.AfterFunc(memwait.Interval, func() { engine.Go("wait for memory", log, conn.Resume) })
+	return true
+}
+
+// CACHESRV WATCH-MEMORY
+func cmdCACHESRVWATCHMEMORY(c *client) error {
+	c.e.shared.RoomWait.Watch(c.conn)
+	c.conn.SetIdleExempt(true)
+	c.OK()
+	return nil
+}
