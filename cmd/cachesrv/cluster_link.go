@@ -24,6 +24,7 @@ import (
 // clusterFlags are the connection options.
 type clusterFlags struct {
 	addr, user, password string
+	source               net.IP
 	secure               secureFlags
 
 	patience time.Duration // the reply timeout; 0: clusterTimeout
@@ -37,6 +38,7 @@ func addClusterFlags(c *cobra.Command, addr bool) *clusterFlags {
 	}
 	flags.StringVar(&f.user, "user", "", "user")
 	flags.StringVar(&f.password, "password", "", "password; prefer the REDISCLI_AUTH environment variable")
+	flags.IPVar(&f.source, "source", nil, "local address to connect from, for nodes with allow-from")
 	f.secure.add(flags)
 	return f
 }
@@ -77,7 +79,11 @@ func (f *clusterFlags) connect(address string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	conn, err := net.DialTimeout("tcp", address, pingPatience)
+	dialer := net.Dialer{Timeout: pingPatience}
+	if f.source != nil {
+		dialer.LocalAddr = &net.TCPAddr{IP: f.source}
+	}
+	conn, err := dialer.Dial("tcp", address)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", address, config.Cause(err))
 	}

@@ -151,6 +151,9 @@ func (ctl *controller) resetNode(sh *records.Shard, n *records.Node) {
 // runCluster runs `cachesrv cluster` as a job.
 func (ctl *controller) runCluster(c *records.Cache, then func(err error), words ...string) {
 	words = append([]string{"cluster", words[0], "--user=" + machine.ServiceUser}, words[1:]...)
+	if ctl.s.NetworkRules().NodesAllowFrom(c) != "" { // which need not include this host's default address
+		words = append(words, "--source="+c.FallbackNode().Address)
+	}
 	if c.TLS {
 		words = append(words, "--tls", "--cacert="+ctl.s.CA.Path())
 	}
