@@ -121,6 +121,11 @@ tasks:
       - e2e/install-terraform.sh {{.TERRAFORM_DIR}}
       - PATH={{.TERRAFORM_DIR}}/bin:$PATH TF_CLI_CONFIG_FILE={{.TERRAFORM_DIR}}/terraformrc CACHESRV_BIN={{.BIN}} go test -tags=terraform -count=1 -v -timeout 30m -run Terraform ./e2e/service
 
+  campaign:serverless:
+    desc: Fill a serverless cache to 2 GB and empty it, shard it and move it under load, and crash the controller after each step (8 GB of memory and disk; moving needs root)
+    deps: [build]
+    cmds: ['CACHESRV_BIN={{.BIN}} go test -tags=campaign -p 1 -count=1 -v -timeout 30m -run Serverless ./e2e/service ./e2e/hosts ./service/internal/controller']
+
   campaign:modules:
     desc: Test the service with terraform-aws-modules/elasticache, checked out in MODULE, and with a CloudWatch exporter that is built from source (several minutes)
     deps: [build]

@@ -54,6 +54,8 @@ type Options struct {
 	ReplaceAfter time.Duration // how long a host may be unreachable before its nodes are rebuilt elsewhere
 	// DeferModifications makes changes without ApplyImmediately wait for the cache's maintenance window.
 	DeferModifications bool
+	// ServerlessShardSize is the average size in bytes above which a serverless cache gets more shards; 0 for 8 GiB.
+	ServerlessShardSize int64
 }
 
 // DefaultPorts is the default of Options.Ports.

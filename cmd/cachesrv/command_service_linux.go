@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 
+	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/config/cgroup"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/service"
@@ -33,6 +34,7 @@ func serviceCommand() *cobra.Command {
 	var at service.HostOptions
 	var listen apiFlags
 	var stopCaches bool
+	var shardSize string
 	var buckets accountFlags
 	c := &cobra.Command{
 		Use:   "service",
@@ -50,6 +52,10 @@ stops, and it adopts them again when it starts.`,
 		Args: noArguments,
 		RunE: func(*cobra.Command, []string) error {
 			o.Log = serviceLog()
+			size, ok := config.ParseMemory(shardSize)
+			if o.ServerlessShardSize = size; !ok || size < 32<<20 {
+				return fmt.Errorf("--serverless-shard-size: %q is not a size of at least 32mb", shardSize)
+			}
 			if buckets.Endpoint != "" { // the environment's may be this service
 				var err error
 				if o.Buckets, err = buckets.whole(); err != nil {
@@ -79,6 +85,7 @@ stops, and it adopts them again when it starts.`,
 	flags.StringVar(&at.Zone, "zone", "", "availability zone of this host, such as us-east-1a (the default)")
 	flags.DurationVar(&o.ReplaceAfter, "replace-after", 5*time.Minute, "how long a host may be unreachable before its replicas are recreated on other hosts")
 	flags.BoolVar(&o.DeferModifications, "defer-modifications", false, "let modifications without ApplyImmediately wait for the maintenance window, as in ElastiCache")
+	flags.StringVar(&shardSize, "serverless-shard-size", "8gb", "average size of its shards above which a serverless cache gets more")
 	stop := &cobra.Command{
 		Use:   "stop",
 		Short: "Shut down all caches cleanly after the service has stopped; its next start restarts them",

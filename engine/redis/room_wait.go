@@ -7,6 +7,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/iam"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/memwait"
 )
 
@@ -40,6 +41,9 @@ func (c *client) suspendForRoom(w *memwait.Wait, need int64) bool {
 
 // CACHESRV WATCH-MEMORY
 func cmdCACHESRVWATCHMEMORY(c *client) error {
+	if err := iam.MayActForOthers(c.public.user.Load()); err != nil { // a client must not displace the supervisor
+		return err
+	}
 	c.e.shared.RoomWait.Watch(c.conn)
 	c.conn.SetIdleExempt(true)
 	c.OK()

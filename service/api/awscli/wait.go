@@ -31,6 +31,7 @@ var resources = []resource{
 	{"ReplicationGroup", "DescribeReplicationGroups", "ReplicationGroupId", "ReplicationGroups", "Status", api.ReplicationGroupNotFoundFault.Code},
 	{globalResource, "DescribeGlobalReplicationGroups", "GlobalReplicationGroupId", "GlobalReplicationGroups", "Status", api.GlobalReplicationGroupNotFoundFault.Code},
 	{"Snapshot", "DescribeSnapshots", "SnapshotName", "Snapshots", "SnapshotStatus", api.SnapshotNotFoundFault.Code},
+	{"ServerlessCache", "DescribeServerlessCaches", "ServerlessCacheName", "ServerlessCaches", "Status", api.ServerlessCacheNotFoundFault.Code},
 }
 
 // underway are the transitional states.

@@ -47,6 +47,11 @@ func ElastiCache(s *state.State) api.Table {
 		"DecreaseNodeGroupsInGlobalReplicationGroup": handle(s, decreaseGlobalNodeGroups),
 		"RebalanceSlotsInGlobalReplicationGroup":     handle(s, rebalanceGlobalSlots),
 
+		"CreateServerlessCache":    handle(s, createServerlessCache),
+		"ModifyServerlessCache":    handle(s, modifyServerlessCache),
+		"DeleteServerlessCache":    handle(s, deleteServerlessCache),
+		"DescribeServerlessCaches": handle(s, describeServerlessCaches),
+
 		"CreateSnapshot":    handle(s, createSnapshot),
 		"CopySnapshot":      handle(s, copySnapshot),
 		"DeleteSnapshot":    handle(s, deleteSnapshot),

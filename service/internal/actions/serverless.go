@@ -51,6 +51,9 @@ func createServerlessCache(_ context.Context, s *state.State, in *api.CreateServ
 	if err != nil {
 		return nil, err
 	}
+	if err := setServerlessFiles(s, c, in.SnapshotArnsToRestore); err != nil {
+		return nil, err
+	}
 	s = s.Begin()
 	defer s.End(&err)
 	if s.ServerlessCaches().Rows[c.ID] != nil {
@@ -73,7 +76,7 @@ func createServerlessCache(_ context.Context, s *state.State, in *api.CreateServ
 	if err := s.PrepareKey(c); err != nil {
 		return nil, err
 	}
-	if err := addFirstShard(s, c); err != nil {
+	if err := addInitialShards(s, c); err != nil {
 		return nil, err
 	}
 	if err := s.CreateCache(c); err != nil {

@@ -59,7 +59,9 @@ func (ctl *controller) enableCluster(c *records.Cache, settled bool) {
 			c.Cluster, c.Formed, primary.Joined = true, true, true
 			sh.Slots, sh.LastNode = fmt.Sprintf("0-%d", core.SlotCount-1), c.LastNode
 			c.Configuration, sh.Endpoint = sh.Endpoint, ""
-			c.RetiredAddresses = append(c.RetiredAddresses, records.RetiredAddress{Address: sh.Reader, Until: time.Now().Add(retiredAddressTTL).UTC()})
+			if sh.Reader != "" {
+				c.RetiredAddresses = append(c.RetiredAddresses, records.RetiredAddress{Address: sh.Reader, Until: time.Now().Add(retiredAddressTTL).UTC()})
+			}
 			sh.Reader = ""
 		case !c.Cluster && over != nil:
 			c.Switchover = &records.Switchover{Shard: sh.ID, Node: over.ID}

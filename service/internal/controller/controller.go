@@ -51,6 +51,7 @@ type controller struct {
 	faultSince          time.Time      // see watchHealth; zero while the cache is healthy
 	impaired            bool           // published through State.Observed
 	staleMembersChecked *records.Cache // the record for which forgetStaleMembers last found nothing
+	usage               usage          // of a serverless cache
 	stopped             bool           // see stopRejected
 	finalSave           chan error     // receives the outcome of the final snapshot; nil if none is running
 }
@@ -84,7 +85,7 @@ func (ctl *controller) run(ctx context.Context) {
 		if result == Deleted {
 			return
 		}
-		delay := ctl.pace.next(c, result, err)
+		delay := ctl.usage.shorten(ctl.pace.next(c, result, err))
 		if err != nil && ctx.Err() == nil {
 			ctl.log.Error("reconcile failed: retrying", "in", delay, "error", err)
 		}
@@ -224,7 +225,9 @@ func (ctl *controller) converge(c *records.Cache) (settled bool) {
 	} else if settled && c.Leased != needsLease(ctl.s, c) {
 		ctl.change(func(c *records.Cache) { c.Leased = needsLease(ctl.s, c) })
 	}
-	ctl.relocate(c, settled)
+	if ctl.relocate(c, settled); c.Serverless != nil {
+		settled = ctl.reconcileServerless(c, settled)
+	}
 	if now := ctl.record(); now != c { // changed by a step or by an API action
 		return false
 	}
@@ -277,27 +280,25 @@ func (ctl *controller) finish(c *records.Cache) {
 // observe polls all nodes concurrently, so that an unresponsive one does not delay the others.
 func (ctl *controller) observe(c *records.Cache) {
 	var all sync.WaitGroup
-	for _, sh := range c.Shards {
-		for _, n := range sh.Nodes {
-			m := ctl.members[n.ID]
-			// A host that has rejoined keeps its nodes; see adoptNode.
-			wipe := ctl.newCache && (m == nil || c.Fresh)
-			// It has moved to another host.
-			if m != nil && m.host != n.Host && (m.hostLost || ctl.s.HostLost(m.host) || ctl.remove(m)) {
-				m.disconnect()
-				m = nil
-			}
-			if m == nil {
-				on := ctl.s.MachineOf(n.Host)
-				m = &member{id: n.ID, host: n.Host, machine: on, dir: on.StagingDir(n.ID), log: ctl.log.With("node", n.ID), trigger: ctl.trigger, ctx: ctl.s.Ctx, needsWipe: wipe}
-				ctl.members[n.ID] = m
-			}
-			all.Add(1)
-			engine.Go("look at a node", ctl.log, func() {
-				defer all.Done()
-				m.observe(c, ctl.s.HostLost(n.Host), ctl.s.HostLate(n.Host))
-			})
+	for _, n := range c.Processes() {
+		m := ctl.members[n.ID]
+		// A host that has rejoined keeps its nodes; see adoptNode.
+		wipe := ctl.newCache && (m == nil || c.Fresh)
+		// It has moved to another host.
+		if m != nil && m.host != n.Host && (m.hostLost || ctl.s.HostLost(m.host) || ctl.remove(m)) {
+			m.disconnect()
+			m = nil
 		}
+		if m == nil {
+			on := ctl.s.MachineOf(n.Host)
+			m = &member{id: n.ID, host: n.Host, machine: on, dir: on.StagingDir(n.ID), log: ctl.log.With("node", n.ID), trigger: ctl.trigger, ctx: ctl.s.Ctx, needsWipe: wipe}
+			ctl.members[n.ID] = m
+		}
+		all.Add(1)
+		engine.Go("look at a node", ctl.log, func() {
+			defer all.Done()
+			m.observe(c, ctl.s.HostLost(n.Host), ctl.s.HostLate(n.Host))
+		})
 	}
 	all.Wait()
 	ctl.publishDown()

@@ -17,7 +17,7 @@ import (
 // removeDeparted removes the servers of nodes that are no longer in the record.
 func (ctl *controller) removeDeparted(c *records.Cache) {
 	for id, m := range ctl.members {
-		if _, n := c.Find(id); n != nil {
+		if c.Process(id) != nil {
 			continue
 		}
 		if ctl.s.HostLost(m.host) { // observe covers only the nodes in the record
@@ -62,6 +62,10 @@ func (ctl *controller) remove(m *member) bool {
 
 // deleteCache removes the nodes, endpoints and record of the cache. It reports whether that is complete.
 func (ctl *controller) deleteCache(c *records.Cache) bool {
+	if c.Serverless != nil && backups.Saving(ctl.s, c) { // its nodes are needed until then
+		ctl.converge(c)
+		return false
+	}
 	if c.FinalSnapshot != "" && !ctl.takeFinalSnapshot(c) {
 		return false
 	}
@@ -119,7 +123,7 @@ func (ctl *controller) takeFinalSnapshot(c *records.Cache) bool {
 // cancelDeletion cancels the deletion of a cache whose final snapshot has failed.
 func (ctl *controller) cancelDeletion(c *records.Cache, why error) {
 	ctl.log.Error("the final snapshot failed: the cache is not deleted", "error", why)
-	ctl.s.Event(c, "%s was not deleted, because its final snapshot %s failed: %v", c.Title(), c.FinalSnapshot, why)
+	ctl.s.Event(c, "%s was not deleted, because its final snapshot %s failed: %v", c.Title(), records.SnapshotAPIName(c.FinalSnapshot), why)
 	withoutRetained := func(s *state.State, _ *records.Cache) bool {
 		retained := s.Clusters().Rows[c.Retained]
 		return retained == nil || s.RemoveCache(retained) == nil

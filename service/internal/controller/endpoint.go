@@ -34,6 +34,7 @@ func (r routes) addListener(at string, m *member) {
 // listeners returns the desired routes of a cache.
 func (ctl *controller) listeners(c *records.Cache) routes {
 	wanted := routes{}
+	ctl.routeGateway(c, wanted)
 	for _, f := range c.RetiredAddresses {
 		wanted.add(c, f.Address, ctl.members[c.FallbackNode().ID])
 	}

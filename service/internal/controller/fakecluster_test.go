@@ -77,6 +77,8 @@ func (p *fakeServer) clusterCommand(words []string) string {
 		return reply
 	case "INFO":
 		return fmt.Sprintf("cluster_slots_ok:%d", slots)
+	case "FAILOVER":
+		p.takeOver(p.w.serverAt(p.follows + ":6379"))
 	case "ADDSLOTSRANGE":
 		p.slots = records.SlotCount(words[1] + "-" + words[2])
 	default:
@@ -119,6 +121,9 @@ func (w *world) runCLI(_ context.Context, _ *records.Cache, words []string) erro
 			nodes[0].follows = w.serverAt(primary).address
 		}
 	case "rebalance":
+		if w.scaleInFails && len(flags["--without"]) > 0 {
+			return errors.New("the target has no memory left (maxmemory) for the slots")
+		}
 		var owners []*fakeServer
 		for _, p := range w.members() {
 			if p.slots = 0; p.follows == "" && !slices.Contains(flags["--without"], p.address+":6379") {

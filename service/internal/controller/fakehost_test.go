@@ -21,6 +21,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 	"github.com/cachesrv/cachesrv/service/internal/datadir"
 	"github.com/cachesrv/cachesrv/service/internal/machine"
@@ -50,10 +51,15 @@ type world struct {
 	crashAt     int  // the step after which the service crashes; 0 for none
 	crashed     bool // until the service is reopened, nothing that it does has an effect
 	apiCommit   bool // the next commit is that of an API action
+
+	crashEvery   int              // if not 0, the service crashes again and again, after this many steps
+	data         map[string]int64 // see store
+	onEviction   func()           // called when a node of a serverless cache is allowed to evict
+	scaleInFails bool
 }
 
 func newWorld(t *testing.T) *world {
-	w := &world{t: t, dir: t.TempDir(), fleet: statetest.NewFleet(t, "us-east-1a", "us-east-1b", "us-east-1c"), servers: map[string]*fakeServer{}, lost: map[string]bool{}}
+	w := &world{t: t, dir: t.TempDir(), fleet: statetest.NewFleet(t, "us-east-1a", "us-east-1b", "us-east-1c"), servers: map[string]*fakeServer{}, lost: map[string]bool{}, data: map[string]int64{}}
 	for _, id := range []string{"1", "2", "3"} {
 		w.fleet.Machines[id] = &fakeHost{w: w, id: id}
 	}
@@ -72,7 +78,7 @@ func newWorld(t *testing.T) *world {
 
 func (w *world) open() {
 	s := statetest.OpenIn(w.t, w.dir, w.fleet)
-	s.Options.ReplaceAfter = time.Minute
+	s.Options.ReplaceAfter, s.Options.ServerlessShardSize = time.Minute, 1<<30
 	w.locked(func() { w.s = s })
 	w.manager = startManager(s, w.runCLI)
 }
@@ -88,7 +94,7 @@ func (w *world) step(host string) error {
 	if w.crashed || w.lost[host] {
 		return machine.ErrUnreachable
 	}
-	if w.steps++; w.steps == w.crashAt {
+	if w.steps++; w.steps == w.crashAt || w.crashEvery > 0 && w.steps%w.crashEvery == 0 {
 		w.crashed = true
 		w.s.Halt()
 	}
@@ -159,7 +165,7 @@ func (w *world) awaitHealthy(what string, nodes int) (primary *fakeServer) {
 func (w *world) checkOnePrimary(p *fakeServer) {
 	p.checkReadOnly()
 	for _, other := range w.servers {
-		if other != p && !p.memcached && !p.cluster && p.writable() && other.writable() {
+		if other != p && other.cache == p.cache && !p.memcached && !p.cluster && p.writable() && other.writable() {
 			w.t.Errorf("split brain: %s and %s accept writes", p.node, other.node)
 		}
 	}
@@ -245,11 +251,14 @@ func (h *fakeHost) Launch(node string, args ...string) (*machine.Server, error) 
 		}
 	}
 	for _, arg := range args {
-		p.follows = strings.Fields(strings.TrimPrefix(arg, "--replicaof="))[0]
+		if _, primary, is := strings.Cut(arg, "="); is {
+			p.follows = strings.Fields(primary)[0]
+		}
 	}
-	w.servers[node] = p
+	w.servers[node], p.gateway = p, slices.Contains(args, "gateway")
 	p.global.unsupported = w.regions.tooOld
 	p.loadMemberSettings()
+	p.loadLimit()
 	w.checkOnePrimary(p)
 	return &machine.Server{PID: 1, Handle: p}, nil
 }
@@ -289,6 +298,9 @@ func (h *fakeHost) Dial(node string) (net.Conn, error) {
 			if err != nil {
 				return
 			}
+			if fmt.Sprint(request) == "[CACHESRV WATCH-MEMORY]" {
+				h.w.locked(func() { p.watcher = theirs })
+			}
 			reply, err := p.execute(strings.Fields(strings.Trim(fmt.Sprint(request), "[]")))
 			if err != nil {
 				return
@@ -305,7 +317,8 @@ type fakeServer struct {
 	node, host, address string
 	memcached, cluster  bool
 	clusterState
-	global        memberSettings
+	global memberSettings
+	serverlessState
 	follows       string // the address of its primary; "" if it is one
 	offset, loads int
 	binary        int // world.installed when it started
@@ -317,7 +330,7 @@ type fakeServer struct {
 func (p *fakeServer) reachable() bool { return p != nil && p.Alive() && !p.w.lost[p.host] }
 
 // writable is false on a lost host, whose lease expires.
-func (p *fakeServer) writable() bool { return p.reachable() && p.follows == "" }
+func (p *fakeServer) writable() bool { return p.reachable() && p.follows == "" && !p.gateway }
 
 // replicate copies the offset of the server's primary, and reports whether the link is up.
 func (p *fakeServer) replicate() bool {
@@ -338,11 +351,14 @@ func (p *fakeServer) execute(words []string) (string, error) {
 		return "", machine.ErrUnreachable
 	}
 	switch words[0] {
-	case "AUTH", "ACL":
+	case "AUTH", "ACL", "CACHESRV":
 		return "OK", nil
 	case "CLUSTER":
 		return p.clusterCommand(words[1:]), nil
 	case "INFO":
+		if words[1] == "memory" {
+			return p.memoryInfo(), nil
+		}
 		group := ""
 		if p.cluster {
 			group = p.clusterInfo()
@@ -362,6 +378,9 @@ func (p *fakeServer) execute(words []string) (string, error) {
 	case words[0] == "FAILOVER":
 		p.follows = words[2]
 		for _, to := range w.servers {
+			if to.address == p.follows && to.cluster {
+				to.joined, to.slots = true, core.SlotCount
+			}
 			if to.address == p.follows {
 				to.follows = ""
 				to.checkReadOnly()
@@ -418,5 +437,6 @@ func (p *fakeServer) Reload() {
 		if p.loads++; !p.w.crashed {
 			p.loadMemberSettings()
 		}
+		p.loadLimit()
 	})
 }

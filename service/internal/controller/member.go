@@ -63,7 +63,8 @@ type member struct {
 	control      machine.SocketControl
 	sockets      map[string]bool // the endpoint addresses that it listens on
 	conn         *machine.Conn
-	settings     string // the content of the files that it has loaded or is to load
+	watch        *memoryWatch // of a serverless cache's node
+	settings     string       // the content of the files that it has loaded or is to load
 	users        string
 	loads        int64 // its config_loads when a reload was requested; 0 if none is outstanding
 	reloadSentAt time.Time
@@ -208,6 +209,7 @@ func (m *member) detach() {
 }
 
 func (m *member) disconnect() {
+	m.closeWatch()
 	if m.conn != nil {
 		m.conn.Socket.Close()
 		m.conn = nil

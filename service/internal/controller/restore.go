@@ -27,7 +27,7 @@ func (ctl *controller) readyToStart(c *records.Cache) bool {
 	case c.FromSnapshot != "" && c.StagedData == "" && !backups.HasSnapshot(ctl.s, c.FromSnapshot): // it has yet to be mirrored from another host
 		if !ctl.snapshotWaitReported && time.Since(ctl.pace.busySince) > slowThreshold && !ctl.pace.busySince.IsZero() {
 			ctl.snapshotWaitReported = true
-			ctl.s.Event(c, "%s is waiting for a host that has snapshot %s", c.Title(), c.FromSnapshot)
+			ctl.s.Event(c, "%s is waiting for a host that has snapshot %s", c.Title(), records.SnapshotAPIName(c.FromSnapshot))
 		}
 		return false
 	case c.StagedData != "" && ctl.lacksData(c):
@@ -114,11 +114,15 @@ func (ctl *controller) restoreFits(c *records.Cache) bool {
 	if !c.Fresh || c.FromSnapshot == "" && c.StagedData == "" {
 		return true
 	}
-	limit := ctl.s.MaxMemory(c)
 	for _, sh := range c.Shards {
 		m := ctl.members[sh.Primary]
 		if !m.info.Responding || m.conn == nil || m.restoreChecked {
 			continue
+		}
+		limit := ctl.s.MaxMemory(c)
+		advice := c.NodeType + " has for data. Delete it, and restore into a larger node type or more node groups"
+		if c.Serverless != nil {
+			limit, advice = ctl.restoreLimit(c, sh), "its maximum and its hosts allow. Delete it, and raise the maximum or make room"
 		}
 		text, err := m.conn.Do(machine.PollTimeout, "INFO", "memory", "stats")
 		if err != nil {
@@ -128,11 +132,10 @@ func (ctl *controller) restoreFits(c *records.Cache) bool {
 		// A cache that was full must be restorable into the same node type, where its data may take a little more.
 		used := machine.InfoNumber(text, "used_memory") - machine.InfoNumber(text, "mem_clients_normal")
 		if m.info.Loading && used > max(c.Memory, limit+limit/4) || !m.info.Loading && (used > limit+limit/100 || machine.InfoNumber(text, "evicted_keys") > 0) {
-			ctl.reject(c, fmt.Sprintf("the data of node group %s needs more than the %s that %s has for data. Delete it, and restore into a larger node type or more node groups",
-				sh.ID, state.Mib(limit), c.NodeType))
+			ctl.reject(c, fmt.Sprintf("the data of node group %s needs more than the %s that %s", sh.ID, state.Mib(limit), advice))
 			return false
 		}
-		m.restoreChecked = !m.info.Loading
+		m.restoreChecked = !m.info.Loading && (c.Serverless == nil || used <= sh.Limit)
 	}
 	return true
 }
@@ -165,7 +168,7 @@ func (ctl *controller) stopRejected(c *records.Cache) bool {
 
 // rewrite stages the initial data of a new cache before its first server starts.
 func (ctl *controller) rewrite(c *records.Cache) (settled bool) {
-	dir, what := backups.StagingDir(ctl.s, c), "snapshot "+c.FromSnapshot
+	dir, what := backups.StagingDir(ctl.s, c), "snapshot "+records.SnapshotAPIName(c.FromSnapshot)
 	switch {
 	case len(c.FromFiles) > 0:
 		what = strings.Join(c.FromFiles, ", ")

@@ -130,6 +130,9 @@ func rollBackRecord(c *records.Cache, unfinished []string) string {
 		c.Status = records.StatusFailed
 		return "The cache has failed."
 	}
+	if c.Serverless != nil {
+		c.Serverless.PausedUntil = time.Now().Add(scalingPause).UTC()
+	}
 	if c.Enabling && c.Clustered(c.Shards[0].Node(c.Shards[0].Primary)) {
 		return "The primary is already in cluster mode, which cannot be undone: the modification continues."
 	}

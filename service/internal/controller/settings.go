@@ -46,7 +46,9 @@ func nodeSettings(s *state.State, c *records.Cache, n *records.Node) map[string]
 		all["maxmemory-policy"] = "noeviction"
 	}
 
-	driverOf(c).configure(s, c, n, all)
+	if driverOf(c).configure(s, c, n, all); c.Serverless != nil {
+		configureServerless(c, n, all)
+	}
 	return all
 }
 
@@ -73,6 +75,10 @@ func writeSettings(s *state.State, c *records.Cache, n *records.Node, m *member,
 
 func renderFiles(s *state.State, c *records.Cache, n *records.Node, omit ...string) (settings, users string, err error) {
 	s = s.Pin()
+	if c.IsGateway(n.ID) {
+		text, err := yaml.Marshal(gatewaySettings(s, c, n))
+		return string(text), "", err
+	}
 	all := nodeSettings(s, c, n)
 	for _, name := range omit {
 		delete(all, name)
@@ -84,7 +90,11 @@ func renderFiles(s *state.State, c *records.Cache, n *records.Node, omit ...stri
 
 // certify issues the node a certificate for all addresses of its cache, and for the hosts that clients are given.
 func (m *member) certify(by *ca.Authority, c *records.Cache) error {
-	if _, err := by.Issue(m.dir, append(c.Addresses(), c.PublishedHosts(m.id)...)...); err != nil {
+	hosts := c.Addresses()
+	if c.IsGateway(m.id) {
+		hosts = []string{c.Serverless.Gateway.Address}
+	}
+	if _, err := by.Issue(m.dir, append(hosts, c.PublishedHosts(m.id)...)...); err != nil {
 		return err
 	}
 	text, err := os.ReadFile(filepath.Join(m.dir, ca.CertFile))
@@ -105,7 +115,7 @@ func (m *member) lacksHosts(c *records.Cache) bool {
 // unknownSettings returns the settings to withhold from a running server of an earlier release, which would otherwise
 // reject its whole file.
 func (m *member) unknownSettings(c *records.Cache) ([]string, error) {
-	if !c.Published() || !c.Cluster && !c.Compatible || strings.Contains(m.settings, endpointMapSetting) {
+	if !c.Published() || c.Serverless != nil || !c.Cluster && !c.Compatible || strings.Contains(m.settings, endpointMapSetting) {
 		return nil, nil
 	}
 	if m.conn == nil {
@@ -144,13 +154,13 @@ func (ctl *controller) syncSettings(c *records.Cache) (done bool) {
 		return true
 	}
 	done = true
-	for _, sh := range c.Shards {
-		for _, n := range sh.Nodes {
-			if m := ctl.members[n.ID]; m.up() {
-				done = ctl.syncNodeSettings(c, n, m) && done
-			} else if !m.hostLost {
-				done = false // it gets them at its start, or in a later reconcile
-			}
+	for _, n := range c.Processes() {
+		if m := ctl.members[n.ID]; m.stopping && c.IsGateway(n.ID) {
+			continue
+		} else if m.up() {
+			done = ctl.syncNodeSettings(c, n, m) && done
+		} else if !m.hostLost {
+			done = false // it gets them at its start, or in a later reconcile
 		}
 	}
 	if done {
@@ -196,13 +206,14 @@ func (ctl *controller) syncNodeSettings(c *records.Cache, n *records.Node, m *me
 		unknown = append(unknown, globalSettings...)
 	}
 	settings, users, err := renderFiles(ctl.s, c, n, unknown...)
-	expires := c.TLS && (m.needsCertificate(ctl.s.CA) || m.lacksHosts(c))
+	secure := c.TLS || c.IsGateway(n.ID)
+	expires := secure && (m.needsCertificate(ctl.s.CA) || m.lacksHosts(c))
 	if err == nil && settings == m.settings && users == m.users && !expires {
 		return true
 	}
 	had := *m
 	newUsers, behind := users != m.users, err == nil && parameters.NeedsRestart(c, m.settings, settings)
-	if err == nil && c.TLS && (expires || !strings.Contains(m.settings, ca.CertFile)) { // it was started without TLS
+	if err == nil && secure && (expires || !strings.Contains(m.settings, ca.CertFile)) { // it was started without TLS
 		err = errors.Join(os.MkdirAll(m.dir, 0o700), m.certify(ctl.s.CA, c))
 	}
 	if err == nil {

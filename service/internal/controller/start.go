@@ -5,6 +5,7 @@
 package controller
 
 import (
+	"slices"
 	"time"
 
 	"github.com/cachesrv/cachesrv/service/internal/machine"
@@ -27,21 +28,30 @@ func (ctl *controller) start(c *records.Cache, sh *records.Shard, n *records.Nod
 		}
 		ctl.recordRank(now, ctl.rankAtStart(c, sh, now))
 	}
+	if !ctl.launchMember(c, m, func() (*machine.Server, error) { return ctl.launch(c, sh, n, m) }) {
+		return
+	}
+	if n.PendingReboot {
+		ctl.changeNode(n.ID, func(n *records.Node) { n.PendingReboot = false })
+	}
+}
+
+// launchMember starts a process, and reports whether that has succeeded. It counts and reports failures.
+func (ctl *controller) launchMember(c *records.Cache, m *member, launch func() (*machine.Server, error)) bool {
 	m.failures++
 	m.retry = time.Now().Add(restartBackoff.after(m.failures))
 	m.startedAt = time.Now()
-	p, err := ctl.launch(c, sh, n, m)
+	p, err := launch()
 	if err != nil {
 		ctl.failed("cannot start the server", m.id, err)
 		m.discovered, m.exitReason = false, err.Error() // it may have started although the request failed
 	} else {
-		if m.attach(p); n.PendingReboot {
-			ctl.changeNode(n.ID, func(n *records.Node) { n.PendingReboot = false })
-		}
-		m.log.Info("server started", "pid", p.PID, "address", c.HostPort(n.Address), "primary", n.ID == sh.Primary)
+		m.attach(p)
+		primary := slices.ContainsFunc(c.Shards, func(sh *records.Shard) bool { return sh.Primary == m.id })
+		m.log.Info("server started", "pid", p.PID, "address", c.HostPort(c.Process(m.id).Address), "primary", primary)
 	}
 	if m.failures == maxStartFailures {
-		ctl.s.Event(c, "Cannot start cache node %s: %s", n.ID, m.exitReason)
+		ctl.s.Event(c, "Cannot start cache node %s: %s", m.id, m.exitReason)
 	}
 	if m.failures == maxStartFailures && c.Status == records.StatusCreating {
 		ctl.change(func(c *records.Cache) {
@@ -50,6 +60,7 @@ func (ctl *controller) start(c *records.Cache, sh *records.Shard, n *records.Nod
 			}
 		})
 	}
+	return err == nil
 }
 
 // maxStartFailures is the number of consecutive failed starts after which a new cache is reported as failed. The

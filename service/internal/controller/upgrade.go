@@ -54,7 +54,7 @@ func (ctl *controller) upgrade(c *records.Cache) {
 		return
 	}
 	outdated := ctl.outdatedNodes(c)
-	if !ctl.trackUpdate(c, outdated) {
+	if c.Serverless == nil && !ctl.trackUpdate(c, outdated) { // a serverless cache has no window, and is upgraded at once
 		return
 	}
 	for _, sh := range c.Shards {

@@ -6,6 +6,7 @@ package records
 
 import (
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -87,8 +88,12 @@ func (c *Cache) MajorVersion() string {
 	return parts[0]
 }
 
-// Scaling reports whether the nodes or shards of a serverless cache are changing.
-func (c *Cache) Scaling() bool { return c.Serverless != nil && c.Status == StatusModifying }
+// Scaling reports whether the nodes or shards of a serverless cache are changing, which they continue to do while its
+// deletion waits for a snapshot.
+func (c *Cache) Scaling() bool {
+	return c.Serverless != nil && (c.Status == StatusModifying || c.Unbalanced || c.Enabling ||
+		slices.ContainsFunc(c.Processes(), func(n *Node) bool { return n.Leaving || n.Replaced }))
+}
 
 // APIStatus returns the status of a serverless cache as callers see it, which scaling and snapshots do not change.
 func (c *Cache) APIStatus() string {
@@ -136,6 +141,11 @@ func (c *Cache) Gateways() []*Node {
 		return []*Node{c.Serverless.Gateway, c.Serverless.Draining}
 	}
 	return []*Node{c.Serverless.Gateway}
+}
+
+// IsGateway reports whether an ID is that of a gateway of the cache.
+func (c *Cache) IsGateway(id string) bool {
+	return slices.ContainsFunc(c.Gateways(), func(n *Node) bool { return n.ID == id })
 }
 
 // Processes returns all nodes, followed by the gateways.

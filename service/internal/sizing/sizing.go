@@ -10,6 +10,7 @@
 package sizing
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -58,7 +59,8 @@ type Cache struct {
 	ShardSize int64 // the average size above which shards are added
 	MinShards int   // the fewest shards that a scale-in may leave
 
-	Free      map[string]int64 // the unallocated memory of each host that has a node or can get one
+	Free      map[string]int64 // the unallocated memory of each host
+	Lost      map[string]bool  // the hosts that cannot get new nodes
 	FreeTotal int64            // less than their sum if memory is held for reserved nodes
 }
 
@@ -102,7 +104,7 @@ func (c *Cache) floor(shards int) int64 { return max(MinLimit, c.Min/int64(shard
 func Decide(c Cache) Plan {
 	want := c.desiredLimits()
 	atMax := c.applyMaximum(want)
-	free := &room{maps.Clone(c.Free), c.FreeTotal}
+	free := c.room()
 	p := Plan{Shards: c.grant(want, free)}
 
 	short := make([]bool, len(c.Shards)) // the hosts cannot provide what the shard will need soon
@@ -113,7 +115,7 @@ func Decide(c Cache) Plan {
 		}
 		short[i] = p.Shards[i].Limit < min(want[i], ahead(sh.need(), quarters))
 	}
-	relieved := c.planStep(&p, want, short, free)
+	relieved := c.planStep(&p, want, short, atMax, free)
 	for i, sh := range c.Shards {
 		to := &p.Shards[i]
 		to.Starved = short[i] && !relieved[i]
@@ -126,6 +128,11 @@ func Decide(c Cache) Plan {
 		p.Move, p.Add = nil, nil
 	}
 	return p
+}
+
+// Reach returns the highest limit that a shard can get on its current hosts.
+func Reach(c Cache, shard int) int64 {
+	return c.room().grow(c.Shards[shard].Hosts, c.Shards[shard].Limit, cmp.Or(c.Max, Unlimited))
 }
 
 // desiredLimits returns the limits that the shards would get without a maximum, on hosts without bounds.
@@ -227,9 +234,12 @@ func (c *Cache) grant(want []int64, free *room) []records.Capacity {
 type room struct {
 	hosts map[string]int64
 	total int64
+	lost  map[string]bool
 }
 
-func (r *room) clone() *room { return &room{maps.Clone(r.hosts), r.total} }
+func (c *Cache) room() *room { return &room{maps.Clone(c.Free), c.FreeTotal, c.Lost} }
+
+func (r *room) clone() *room { return &room{maps.Clone(r.hosts), r.total, r.lost} }
 
 // take allocates memory once for each entry of hosts.
 func (r *room) take(hosts []string, memory int64) {

@@ -14,7 +14,7 @@ import (
 
 // planStep adds the next step to p. It returns the shards that are short of room and for which a step exists, even if
 // that has to wait for another one.
-func (c *Cache) planStep(p *Plan, want []int64, short []bool, free *room) (relieved []bool) {
+func (c *Cache) planStep(p *Plan, want []int64, short []bool, atMax bool, free *room) (relieved []bool) {
 	relieved = make([]bool, len(c.Shards))
 	if c.Phase == Paused || c.Phase == Moving || c.Phase == Resharding {
 		return relieved
@@ -35,7 +35,7 @@ func (c *Cache) planStep(p *Plan, want []int64, short []bool, free *room) (relie
 	case split != nil:
 		p.Add = split
 	case !slices.Contains(short, true):
-		if p.Add = c.splitBySize(free); p.Add == nil && c.Phase == Settled {
+		if p.Add = c.splitBySize(free); p.Add == nil && c.Phase == Settled && !atMax {
 			c.merge(p, free)
 		}
 	}
@@ -44,7 +44,7 @@ func (c *Cache) planStep(p *Plan, want []int64, short []bool, free *room) (relie
 
 // roomiest returns the hosts with at least some free memory, the one with the most first.
 func (r *room) roomiest(memory int64) []string {
-	list := slices.DeleteFunc(slices.Sorted(maps.Keys(r.hosts)), func(h string) bool { return r.hosts[h] < memory })
+	list := slices.DeleteFunc(slices.Sorted(maps.Keys(r.hosts)), func(h string) bool { return r.hosts[h] < memory || r.lost[h] })
 	slices.SortStableFunc(list, func(a, b string) int { return cmp.Compare(r.hosts[b], r.hosts[a]) })
 	return list
 }
@@ -139,7 +139,7 @@ func (c *Cache) merge(p *Plan, free *room) {
 		}
 		left, sizes, fits := free.clone(), slices.Clone(p.Shards), true
 		for _, i := range order[:keep] {
-			goal := max(c.floor(keep), ahead(peak(i)+moved, 4))
+			goal := min(max(c.floor(keep), ahead(peak(i)+moved, 4)), cmp.Or(c.Max, Unlimited))
 			sizes[i].Limit = left.grow(c.Shards[i].Hosts, sizes[i].Limit, goal)
 			fits = fits && sizes[i].Limit >= goal
 		}

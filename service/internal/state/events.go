@@ -41,7 +41,7 @@ func (s *State) Event(c *records.Cache, format string, values ...any) {
 
 // FailoverEvent records an event if automatic failover has been enabled or disabled.
 func (s *State) FailoverEvent(c *records.Cache, before bool) {
-	if c.AutomaticFailover != before {
+	if c.AutomaticFailover != before && c.Serverless == nil {
 		s.Event(c, "Automatic failover has been turned %s for replication group %s", map[bool]string{true: "on", false: "off"}[c.AutomaticFailover], c.ID)
 	}
 }

@@ -44,9 +44,13 @@ type Options struct {
 	IssueCertificate bool
 	PeerListen       string
 
-	ReplaceAfter       time.Duration
-	DeferModifications bool
+	ReplaceAfter        time.Duration
+	DeferModifications  bool
+	ServerlessShardSize int64
 }
+
+// DefaultShardSize is the default of Options.ServerlessShardSize.
+const DefaultShardSize = 8 << 30
 
 // State is open until Close. Begin and Pin return copies that differ only in their view of the records, so all
 // mutable fields are pointers.

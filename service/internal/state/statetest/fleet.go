@@ -43,6 +43,21 @@ func NewFleet(t testing.TB, zones ...string) *FakeFleet {
 	return f
 }
 
+// SetMemory sets the memory of a host. No service may be open.
+func (f *FakeFleet) SetMemory(t testing.TB, id string, memory int64) {
+	var h records.Host
+	err := json.Unmarshal(f.rows[records.TableHosts][id], &h)
+	if h.Memory = memory; err == nil {
+		f.rows[records.TableHosts][id], err = json.Marshal(h)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if id == "1" {
+		f.self = h
+	}
+}
+
 // Lose stops the heartbeats of a host. Its lease expires after a delay.
 func (f *FakeFleet) Lose(id string, delay time.Duration) {
 	f.mu.Lock()

@@ -1,0 +1,11 @@
+//go:build linux && campaign
+
+// The life of a serverless cache, once for each step after which the service can crash.
+
+package controller
+
+import "testing"
+
+func TestServerlessLifecycleWithEachCrash(t *testing.T) {
+	withRestarts(t, (*world).serverlessLifecycle, "Serverless cache shop created", "Serverless cache shop is scaling from 1 to 3 shards", "Serverless cache shop deleted")
+}
