@@ -200,12 +200,11 @@ func TestUnreachableNodeIsNotPromotedWritable(t *testing.T) {
 		if got, _ := w.manager.Heartbeat(primary.host, *w.s.Hosts().Rows[primary.host]); len(got) > 0 {
 			t.Errorf("a returning host would not fence %q", got)
 		}
+		w.loseHost(primary.host)
+		w.await("the lease expires", func() bool { return w.s.HostLost(primary.host) })
 		w.locked(func() { w.lost[replica.Host] = false })
 		w.fleet.RecordHeartbeat(replica.Host)
-		w.call("ModifyReplicationGroup", &api.ModifyReplicationGroupInput{ReplicationGroupId: "shop", PrimaryClusterId: replica.ID})
-		if now := w.awaitHealthy("switchover", 2); now.node != replica.ID {
-			t.Errorf("the primary is %s", now.node)
-		}
+		w.await("failover", func() bool { return w.servers[replica.ID].writable() }) // checkReadOnly watches it
 	})
 }
 
