@@ -16,13 +16,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/engine/changelog"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 	"github.com/cachesrv/cachesrv/service/metrics"
 )
 
 // ServiceUser is the ACL user of the service and of replicas.
-const ServiceUser = "cachesrv-service"
+const ServiceUser = config.ServiceUser
 
 // LinkUser is the ACL user of the other regions of a global datastore.
 const LinkUser = "cachesrv-global"

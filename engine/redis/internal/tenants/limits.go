@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/engine/stat"
 )
 
@@ -18,9 +19,6 @@ const (
 	maxDelay = 50 * time.Millisecond  // the longest reservation, and the wait before a refusal
 	maxDebt  = time.Hour
 )
-
-// serviceUser is the name under which the service monitors and controls its nodes, also while masteruser is another.
-const serviceUser = "cachesrv-service"
 
 // Limits are the limits of all users.
 type Limits struct {
@@ -32,7 +30,7 @@ type Limits struct {
 // exempt reports a user on which replication, failover or monitoring depends. It can have a definition from the time
 // before masteruser named it.
 func (ls *Limits) exempt(name string) bool {
-	return name == serviceUser || ls.masterUser != nil && name != "" && name == ls.masterUser()
+	return name == config.ServiceUser || ls.masterUser != nil && name != "" && name == ls.masterUser()
 }
 
 // user is a definition and the state of its rates, each a token bucket in the form of a virtual finish time (GCRA).
