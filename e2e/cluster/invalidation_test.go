@@ -4,6 +4,7 @@ package cluster
 
 import (
 	"fmt"
+	"net"
 	"strings"
 	"testing"
 
@@ -20,6 +21,17 @@ func TestInvalidation(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	// k3 is in slot 4576, and takes its tag along when it migrates key by key.
+	tell(t, s.nodes[1], "CLUSTER", "SETSLOT", 4576, "IMPORTING", s.ids[0])
+	tell(t, s.nodes[0], "CLUSTER", "SETSLOT", 4576, "MIGRATING", s.ids[1])
+	host, port, _ := net.SplitHostPort(s.nodes[1].Addr)
+	if got := tell(t, s.nodes[0], "MIGRATE", host, port, "k3", 0, harness.Patience.Milliseconds()); got != "OK" {
+		t.Fatal("MIGRATE: ", got)
+	}
+	for _, i := range []int{1, 0, 2} {
+		tell(t, s.nodes[i], "CLUSTER", "SETSLOT", 4576, "NODE", s.ids[1])
+	}
+	s.well()
 	if got := tell(t, s.nodes[1], "CACHESRV", "INVALIDATE", "1"); got != "20" {
 		t.Errorf("%s keys were invalidated", got)
 	}

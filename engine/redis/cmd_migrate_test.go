@@ -134,6 +134,41 @@ func TestMigrateMovesWhatTheOtherServerTook(t *testing.T) {
 	}
 }
 
+func TestMigrateTakesTagsAlong(t *testing.T) {
+	tagged := func(t *testing.T) *fake {
+		c := newRig(t, core.Options{}).client()
+		c.want("+OK\r\n", "mset", "a", "1", "b", "2")
+		c.want(":2\r\n", "cachesrv", "tag", "a", "t", "u")
+		return c
+	}
+	target := newRig(t, core.Options{})
+	host, port, _ := net.SplitHostPort(target.listen())
+	tagged(t).want("+OK\r\n", "migrate", host, port, "", "0", patient, "keys", "b", "a")
+	target.client().want("*2\r\n"+bulk("t")+bulk("u"), "cachesrv", "tags", "a")
+	target.client().want("*0\r\n", "cachesrv", "tags", "b")
+
+	for name, x := range map[string]struct {
+		answers     []string // to RESTORE a, RESTORE b and CACHESRV TAG
+		reply, left string
+	}{
+		"has no tags":  {[]string{"+OK", "+OK", "-ERR unknown command 'CACHESRV'"}, "+OK", ":0"},
+		"key expired":  {[]string{"+OK", "+OK", "-ERR no such key"}, "+OK", ":0"},
+		"refuses tags": {[]string{"+OK", "+OK", "-NOPERM no"}, `-ERR Target instance replied with error: NOPERM no (key "a" was`, ":1"},
+		"refuses key":  {[]string{"-BUSYKEY there", "+OK"}, "-ERR Target instance replied with error: BUSYKEY", ":1"},
+		"hangs up":     {[]string{"+OK", "+OK"}, "-IOERR", ":1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := tagged(t)
+			port, _ := peer(t, append([]string{"+OK"}, x.answers...)...)
+			if got := c.do("migrate", "127.0.0.1", port, "", "0", patient, "keys", "a", "b"); !strings.HasPrefix(got, x.reply) {
+				t.Errorf("%q, want %q", got, x.reply)
+			}
+			c.starts(x.left, "exists a")
+			c.starts(":0", "exists b")
+		})
+	}
+}
+
 func TestMigrateUsesAConnectionAgain(t *testing.T) {
 	r := newRig(t, core.Options{})
 	c := r.client()

@@ -190,9 +190,12 @@ func (c client) sendKeys(m *migration, there []int, replace bool) (taken []bool,
 			refusals[again[k]] = refusal
 		}
 	}
+	if err == nil {
+		err = c.sendTags(m, there, refusals)
+	}
 	answered = err == nil
 	for n, refusal := range refusals {
-		taken = append(taken, refusal == "")
+		taken = append(taken, refusal == "" && (answered || c.tagsOf(there[n]) == nil))
 		if refusal == "" || err != nil {
 			continue
 		}
