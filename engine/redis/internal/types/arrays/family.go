@@ -29,6 +29,7 @@ const (
 	errEmptyRegexp    command.ReplyError = "ERR regular expression is empty"
 	errLongRegexp     command.ReplyError = "ERR regular expression is too long, maximum is 2048 bytes"
 	errBackreference  command.ReplyError = "ERR regular expression backreferences are not supported"
+	errSlowRegexps    command.ReplyError = "ERR regular expressions ran for more than 5 seconds; search a smaller range, or simplify them"
 	errLargeRegexps   command.ReplyError = "ERR regular expressions are too complex; use fewer or smaller repetitions"
 )
 

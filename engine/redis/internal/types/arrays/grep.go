@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"math"
 	"regexp"
+	"time"
 
 	"github.com/cachesrv/cachesrv/engine/redis/glob"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
@@ -28,6 +29,7 @@ type predicate struct {
 	kind   predicateKind
 	text   []byte // in lower case if the search ignores case, except for patterns
 	regexp *regexp.Regexp
+	size   int // instructions of regexp
 }
 
 // search selects elements and replies with them.
@@ -38,6 +40,7 @@ type search struct {
 	withValues bool
 	limit      int64
 	scratch    []byte
+	matcher    matcher
 }
 
 // ARGREP key start end predicate [predicate ...] [AND | OR] [LIMIT limit] [WITHVALUES] [NOCASE]
@@ -51,7 +54,7 @@ func cmdARGREP(c *command.Context) error {
 			}
 		}
 	}
-	s := search{limit: math.MaxInt64}
+	s := search{limit: math.MaxInt64, matcher: matcher{now: time.Now}}
 	if err := s.parse(c.Args[4:]); err != nil {
 		return err
 	}
@@ -67,8 +70,7 @@ func cmdARGREP(c *command.Context) error {
 			bounds[i] = max(t.length, 1) - 1
 		}
 	}
-	s.reply(c, &t, bounds[0], bounds[1])
-	return nil
+	return s.reply(c, &t, bounds[0], bounds[1])
 }
 
 func (s *search) parse(args [][]byte) error {
@@ -120,9 +122,11 @@ func (s *search) prepare() (err error) {
 	for i := range s.predicates {
 		switch p := &s.predicates[i]; {
 		case p.kind == expression:
+			before := budget
 			if p.regexp, err = compileRegexp(p.text, s.ignoreCase, &budget); err != nil {
 				return err
 			}
+			p.size = before - budget
 		case p.kind != wildcard && s.ignoreCase:
 			p.text = appendLower(nil, p.text)
 		}
@@ -143,7 +147,7 @@ func appendLower(dst, text []byte) []byte {
 func (s *search) holds(p *predicate, value []byte) bool {
 	switch {
 	case p.kind == expression:
-		return p.regexp.Match(asRunes(value, &s.scratch))
+		return s.matcher.match(p.regexp, p.size, value)
 	case p.kind == wildcard && s.ignoreCase:
 		return glob.MatchFold(p.text, value)
 	case p.kind == wildcard:
@@ -166,10 +170,14 @@ func (s *search) selects(value []byte) bool {
 	return s.all
 }
 
-func (s *search) reply(c *command.Context, t *tree, from, to uint64) {
+func (s *search) reply(c *command.Context, t *tree, from, to uint64) error {
 	mark, n := c.OpenArray(), 0
 	for index, value := range t.scan(from, to) {
-		if !s.selects(value) {
+		selected := s.selects(value)
+		if s.matcher.expired {
+			return errSlowRegexps
+		}
+		if !selected {
 			continue
 		}
 		if s.withValues {
@@ -184,4 +192,5 @@ func (s *search) reply(c *command.Context, t *tree, from, to uint64) {
 		}
 	}
 	c.CloseArray(mark, n)
+	return nil
 }
