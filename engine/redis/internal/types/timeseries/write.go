@@ -303,11 +303,14 @@ func cmdDEL(c *command.Context) error {
 	var n int64
 	last := h.Last().Time
 	err := h.edit(c, func() (err error) {
-		n, err = h.Remove(r.From, r.To)
+		n, r.To, err = h.RemoveUpTo(r.From, r.To)
 		return err
 	})
 	if err != nil && n == 0 {
 		return err
+	}
+	if err != nil { // replicas must delete only the part that is gone here
+		c.Record([]byte("TS.DEL"), h.key.Name, command.Number(r.From), command.Number(r.To))
 	}
 	for i := range dests {
 		dest := &dests[i]

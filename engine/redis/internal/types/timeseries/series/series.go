@@ -264,6 +264,12 @@ func (s *Series) split(i int, first, second []Sample) error {
 
 // Remove deletes the samples from one time to another, both included, and returns how many there were.
 func (s *Series) Remove(from, to int64) (int64, error) {
+	n, _, err := s.RemoveUpTo(from, to)
+	return n, err
+}
+
+// RemoveUpTo is Remove, and also returns the end of the range that it has emptied, which is before to after an error.
+func (s *Series) RemoveUpTo(from, to int64) (n, reached int64, err error) {
 	before := s.Count()
 	for i := s.find(from); i < s.Chunks() && from <= to; {
 		end := i
@@ -280,15 +286,16 @@ func (s *Series) Remove(from, to int64) (int64, error) {
 			break
 		}
 		if c.Last.Time >= from {
+			first := c.First.Time
 			kept := slices.DeleteFunc(c.samples(nil, 0, math.MaxInt64), func(x Sample) bool { return x.Time >= from && x.Time <= to })
 			c = Encode(s.Raw, c.Size, kept)
 			if err := s.store(i, &c, false); err != nil {
-				return before - s.Count(), err
+				return before - s.Count(), first - 1, err
 			}
 		}
 		i++
 	}
-	return before - s.Count(), nil
+	return before - s.Count(), to, nil
 }
 
 // Scan passes the samples from one time to another that are within retention to yield, a chunk at a time, until it
