@@ -25,8 +25,9 @@ type AuditEntry struct {
 	Via        string            `json:"via,omitempty"`
 	Action     string            `json:"action"`
 	Parameters map[string]string `json:"parameters,omitempty"`
-	Result     string            `json:"result"`          // "started", "succeeded", "failed" or "denied"
-	Error      string            `json:"error,omitempty"` // only the code: a message may quote a secret
+	Result     string            `json:"result"`            // "started", "succeeded", "failed" or "denied"
+	Error      string            `json:"error,omitempty"`   // only the code: a message may quote a secret
+	Omitted    int               `json:"omitted,omitempty"` // denials of the key since its previous entry that were not logged
 }
 
 // isChange reports whether an action may change something. Only the verbs that AWS reserves for reading are exempt, so

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -16,14 +17,49 @@ import (
 // Log is safe for concurrent use. It keeps no file open, so the operator may move or remove files at any time.
 type Log struct {
 	Dir      string
-	Fallback hclog.Logger // receives the entries that cannot be written
+	Fallback hclog.Logger // receives the entries that cannot be written, and warnings
 
-	mu sync.Mutex // serializes appends
+	mu      sync.Mutex         // serializes appends, and guards denials
+	denials map[string]denials // by access key; only configured keys can be denied
+}
+
+// deniedPerHour bounds the entries that an access key can cause without being allowed to change anything.
+const deniedPerHour = 20
+
+type denials struct {
+	hour    time.Time
+	logged  int // in that hour
+	omitted int // since the last one that was logged
+}
+
+// admit reports whether a denial is logged, and enters how many were not.
+func (l *Log) admit(e *api.AuditEntry) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.denials == nil {
+		l.denials = map[string]denials{}
+	}
+	d := l.denials[e.Key]
+	if hour := e.Time.Truncate(time.Hour); hour.After(d.hour) {
+		d.hour, d.logged = hour, 0
+	}
+	admitted := d.logged < deniedPerHour
+	if admitted {
+		e.Omitted, d.omitted = d.omitted, 0
+		d.logged++
+	} else if d.omitted++; d.omitted == 1 {
+		l.Fallback.Warn("further denied requests of an access key are left out of the audit log for this hour", "key", e.Key)
+	}
+	l.denials[e.Key] = d
+	return admitted
 }
 
 // Append makes an entry durable. A failure does not stop the change, because deleting a cache must remain possible on a
 // full disk.
 func (l *Log) Append(e api.AuditEntry) {
+	if e.Result == "denied" && !l.admit(&e) {
+		return
+	}
 	line, err := json.Marshal(e)
 	if err == nil {
 		err = l.write(e.Time.Format("2006-01")+".log", line)

@@ -32,3 +32,18 @@ func TestAppend(t *testing.T) {
 		t.Errorf("an entry that cannot be written is lost: %s", &fallback)
 	}
 }
+
+func TestDenialsAreLimited(t *testing.T) {
+	l := &Log{Dir: t.TempDir(), Fallback: hclog.NewNullLogger()}
+	at := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
+	for range deniedPerHour + 7 {
+		l.Append(api.AuditEntry{Time: at, Key: "READER", Result: "denied"})
+	}
+	l.Append(api.AuditEntry{Time: at, Key: "OTHER", Result: "denied"})
+	l.Append(api.AuditEntry{Time: at, Key: "READER", Result: "started"})
+	l.Append(api.AuditEntry{Time: at.Add(time.Hour), Key: "READER", Result: "denied"})
+	text, err := os.ReadFile(filepath.Join(l.Dir, "2026-03.log"))
+	if err != nil || bytes.Count(text, []byte("\n")) != deniedPerHour+3 || !bytes.HasSuffix(text, []byte(`"omitted":7}`+"\n")) {
+		t.Errorf("%v\n%s", err, text)
+	}
+}
