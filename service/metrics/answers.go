@@ -61,7 +61,7 @@ func (a *Answers) listMetrics(_ context.Context, in *cloudwatch.ListMetricsInput
 			} else {
 				seen[id] = true
 			}
-			for _, name := range h.Metrics {
+			for _, name := range h.listed() {
 				if in.MetricName == "" || in.MetricName == name {
 					out.Metrics = append(out.Metrics, cloudwatch.Metric{Namespace: namespace, MetricName: name, Dimensions: set})
 				}

@@ -97,6 +97,8 @@ func (r *Recorder) append(now time.Time, n Node, s *span, only ...string) error 
 	rows := rowsOf(n.Memcached)
 	if n.Serverless {
 		rows = serverlessRows
+	} else if !n.Memcached && s.now["tier_capacity_bytes"] > 0 {
+		rows = slices.Concat(rows, tierRows)
 	}
 	h, values := heading{Node: n}, make([]float64, 0, len(rows))
 	for _, m := range rows {

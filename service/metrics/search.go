@@ -85,7 +85,7 @@ func (e *evaluation) matching(expression string, period time.Duration) (found []
 				return nil, err
 			}
 			q := question{namespace, set, nil, e.from, e.to, period}
-			for _, name := range h.Metrics {
+			for _, name := range h.listed() {
 				if s.matches(&cloudwatch.Metric{Namespace: namespace, MetricName: name, Dimensions: set}) {
 					q.names = append(q.names, name)
 				}

@@ -65,6 +65,7 @@ func (s *Store) buckets(q question, now time.Time) ([][]bucket, error) {
 	if q.namespace != namespace {
 		return all, nil
 	}
+	q = q.withoutTier()
 	q.from = q.from.Truncate(time.Minute)
 	if kept := now.Add(-Kept); q.from.Before(kept) {
 		q.from = kept.Add(-(kept.Sub(q.from) % q.period)) // periods begin where they would have
