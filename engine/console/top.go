@@ -3,6 +3,7 @@
 package console
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -27,6 +28,8 @@ type topSection struct {
 }
 
 var topTitles = map[string]string{"prefixes": "Memory by prefix", "bigkeys": "Largest keys", "hotkeys": "Hot keys", "types": "Memory by type", "quotas": "Quotas"}
+
+var topCounts = []string{"keys", "maxkeys", "hits", "misses", "evictions", "rejections"}
 
 func (v *visit) top(at backend) (shown, error) {
 	if v.topCommand() == "" {
@@ -84,7 +87,9 @@ func figuresOf(line string) (names, cells []string) {
 		}
 		if n, err := strconv.ParseFloat(value, 64); err == nil && (name == "bytes" || name == "maxmemory") {
 			value = page.Bytes(n)
-		} else if err == nil && name == "keys" {
+		} else if name == "maxkeys" && value == "0" {
+			value = "none"
+		} else if err == nil && slices.Contains(topCounts, name) {
 			value = page.Count(n)
 		}
 		names, cells = append(names, name), append(cells, value)
