@@ -2,17 +2,11 @@
 
 package core
 
-import "slices"
-
 // JoinObserver is AddObserver with FromNow for a caller that may hold locks. The observer may get AfterChange without
 // BeforeChange for changes that are in progress.
 func (s *Store) JoinObserver(o Observer) {
 	for {
-		old, list := s.observerList.Load(), &observerList{all: []Observer{o}, view: &Tx{s: s, all: true}}
-		if old != nil {
-			list = &observerList{all: append(slices.Clone(old.all), o), view: old.view}
-		}
-		if s.observerList.CompareAndSwap(old, list) {
+		if old := s.observerList.Load(); s.observerList.CompareAndSwap(old, s.extended(old, o)) {
 			return
 		}
 	}

@@ -11,7 +11,7 @@ func (t *Tx) Patch(db int, k Key, it Item) []byte {
 	if it.b[1]&(isCold|isCopy) != 0 {
 		it = t.findResident(db, k, new(table.Probe))
 	}
-	t.beforeChange(db, k, it, Edited)
+	t.beforePatch(db, k, it, Edited)
 	ks := t.s.space(db, k)
 	ks.changing(ks.tab.Index(k.Hash))
 	return it.Value()
@@ -25,7 +25,7 @@ func (t *Tx) SetExpireFound(db int, k Key, it Item, at int64) bool {
 	}
 	t.mustHold(k)
 	it = t.s.item(it.ref) // not a copy or a header
-	t.beforeChange(db, k, it, MetadataChanged)
+	t.beforePatch(db, k, it, MetadataChanged)
 	ks := t.s.space(db, k)
 	t.moveExpire(ks, ks.tab.Index(k.Hash), k, it, at)
 	return true

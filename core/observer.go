@@ -5,6 +5,8 @@ package core
 import (
 	"bytes"
 	"slices"
+
+	"github.com/cachesrv/cachesrv/core/table"
 )
 
 // Observer keeps state that is derived from the store, such as an index or a quota. It sees what the store physically
@@ -13,7 +15,7 @@ import (
 // BeforeChange and AfterChange come in pairs, one pair for all that a command does to a key. BeforeChange gets the item
 // that the previous AfterChange of the key got. The two items of a pair may be equal, for example after a failed
 // write. Access metadata (the eviction policy's field, Item.SetType) changes without notification, and so does
-// the location of a value under data tiering (see ColdObserver).
+// the location of a value under data tiering (see ColdObserver). PrefixObserver and SizeObserver make writes cheaper.
 //
 // Observes, BeforeChange and AfterChange run under the lock of the key's shard, concurrently for different shards.
 // Flushed and Swapped run while the store is held exclusively. A callback may read the item it is given, call Store
@@ -101,13 +103,6 @@ const (
 	FromStart ObserveFrom = true
 )
 
-// observerList is the store's observers. It is immutable, and replaced while the store is held exclusively, or by
-// JoinObserver.
-type observerList struct {
-	all  []Observer
-	view *Tx // Change.View; shared by all goroutines, so never written
-}
-
 // AddObserver is Tx.AddObserver for a caller that has not entered the store.
 func (s *Store) AddObserver(o Observer, from ObserveFrom) {
 	t := s.NewTx()
@@ -128,14 +123,11 @@ func (s *Store) RemoveObserver(o Observer) {
 func (t *Tx) AddObserver(o Observer, from ObserveFrom) {
 	t.Exclusive(func() {
 		t.EndChanges()
-		list := &observerList{view: &Tx{s: t.s, all: true}}
-		if old := t.s.observerList.Load(); old != nil {
-			list.all = slices.Clone(old.all)
-		}
-		if slices.Contains(list.all, o) {
+		old := t.s.observerList.Load()
+		if old != nil && slices.Contains(old.all, o) {
 			panic("core: observer added twice")
 		}
-		list.all = append(list.all, o)
+		list := t.s.extended(old, o)
 		if from == FromStart {
 			t.s.reportExisting(o, list.view)
 		}
@@ -151,10 +143,13 @@ func (t *Tx) RemoveObserver(o Observer) {
 		if old == nil {
 			return
 		}
-		t.s.observerList.Store(nil)
-		if rest := slices.DeleteFunc(slices.Clone(old.all), func(x Observer) bool { return x == o }); len(rest) > 0 {
-			t.s.observerList.Store(&observerList{all: rest, view: old.view})
+		var list *observerList
+		for _, other := range old.all {
+			if other != o {
+				list = t.s.extended(list, other)
+			}
 		}
+		t.s.observerList.Store(list)
 	})
 }
 
@@ -194,6 +189,9 @@ func (t *Tx) openChange(db int, k Key, it Item, effect Effect) {
 	if t == list.view {
 		panic("core: an observer writes to the store")
 	}
+	if !list.observed.passes(k.Name) {
+		return
+	}
 	c := t.changes.find(db, k)
 	if c != nil {
 		c.Effect |= effect
@@ -205,8 +203,9 @@ func (t *Tx) openChange(db int, k Key, it Item, effect Effect) {
 			continue
 		}
 		if c == nil {
-			c = t.changes.add(Change{DB: db, Key: k, Cause: t.Cause, Effect: effect, View: list.view,
-				Existed: it.Ok(), Overwrite: t.Overwriting, Replayed: t.replays, tx: t})
+			c = t.changes.add(db, k)
+			c.Cause, c.Effect, c.View, c.tx = t.Cause, effect, list.view, t
+			c.Existed, c.Overwrite, c.Replayed = it.Ok(), t.Overwriting, t.replays
 		}
 		o.BeforeChange(c.Change, t.s.observedBy(o, it))
 	}
@@ -255,9 +254,10 @@ func (t *Tx) closeChange(c *openChange) {
 		return
 	}
 	c.closed = true
-	_, it := t.s.lookup(c.DB, c.Key)
-	for _, o := range t.s.observerList.Load().all {
-		if o.Observes(c.DB, c.Key.Name) {
+	var p table.Probe
+	it, all := t.s.seek(c.DB, c.Key, &p), t.s.observerList.Load().all
+	for _, o := range all {
+		if len(all) == 1 || o.Observes(c.DB, c.Key.Name) { // one of them has opened the change
 			o.AfterChange(c.Change, t.s.observedBy(o, it))
 		}
 	}
@@ -344,10 +344,10 @@ func (l *openChanges) find(db int, k Key) *openChange {
 	return nil
 }
 
-func (l *openChanges) add(c Change) *openChange {
-	c.Key = l.copyKey(c.Key)
-	l.open = append(l.open, openChange{Change: c})
-	last := len(l.open) - 1
+func (l *openChanges) add(db int, k Key) *openChange {
+	last := len(l.open)
+	l.open = append(l.open, openChange{})
+	l.open[last].DB, l.open[last].Key = db, l.copyKey(k)
 	if l.latest != nil {
 		l.index(last)
 	} else if last == fewChanges {

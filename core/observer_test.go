@@ -59,6 +59,51 @@ func (w *world) putText(db int, k Key, text string) {
 	}
 }
 
+// prefixLog is a callLog that declares its prefix.
+type prefixLog struct{ callLog }
+
+func (l *prefixLog) Prefixes() []string { return []string{l.prefix} }
+
+// sizeLog is a prefixLog that needs only sizes.
+type sizeLog struct{ prefixLog }
+
+func (l *sizeLog) Resized(_ int, k Key, _ int64) {
+	l.calls = append(l.calls, "resized "+string(k.Name))
+}
+
+func TestPrefixFilterMissesNoKey(t *testing.T) {
+	w, l := newWorld(t, 1), &prefixLog{callLog{prefix: "none"}}
+	w.tx.AddObserver(l, FromNow)
+	for _, prefix := range []string{"", "a", "ab", "abc", "\xff\xff"} {
+		w.tx.Exclusive(func() { l.prefix = prefix; w.tx.RefreshObservers() })
+		for _, name := range []string{"", "a", "ab", "a\"", "abc", "abd", "b", "ba", "\xff\xff"} {
+			k := w.s.Key([]byte(name))
+			w.with(func() { w.putText(0, k, "x") }, k)
+			if reported := len(l.calls) == 2; reported != strings.HasPrefix(name, prefix) {
+				t.Errorf("prefix %q, key %q: %q", prefix, name, l.calls)
+			}
+			l.calls = nil
+		}
+	}
+}
+
+func TestSizeObserverGetsOnlyChangesOfSize(t *testing.T) {
+	w, l := newWorld(t, 1), &sizeLog{}
+	w.tx.AddObserver(l, FromNow)
+	k := w.s.Key([]byte("key"))
+	w.with(func() { w.putText(0, k, "x") }, k)
+	l.expect(t, "resized key")
+	w.with(func() {
+		w.putText(0, k, "y")
+		copy(w.tx.Patch(0, k, w.tx.Find(0, k)), "z")
+	}, k)
+	l.expect(t)
+	w.with(func() { w.putText(0, k, strings.Repeat("x", 100)); w.putText(0, k, "x") }, k)
+	l.expect(t, "resized key", "resized key")
+	w.with(func() { w.tx.Delete(0, k) }, k)
+	l.expect(t, "before 0/key=x", "after 0/key=none write 0001")
+}
+
 func TestObserverGetsOnePairPerKey(t *testing.T) {
 	w, l := newWorld(t, 1), &callLog{}
 	w.tx.AddObserver(l, FromNow)

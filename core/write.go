@@ -33,15 +33,27 @@ func (t *Tx) place(db int, k Key, v *Value, replace bool) error {
 	if it.Ok() && !replace {
 		return ErrExists
 	}
-	t.beforeChange(db, k, it, Replaced)
+	reportsSize := false
+	if list := t.s.observerList.Load(); list != nil && list.observed.passes(k.Name) {
+		if reportsSize = !list.needsChange(k.Name, it, sh.flags); !reportsSize {
+			t.openChange(db, k, it, Replaced)
+		}
+	}
 	if it.Ok() {
-		return t.replace(db, &p, it, k, v, sh)
+		err := t.replace(db, &p, it, k, v, sh)
+		if reportsSize && p.Ref() != it.ref { // an item keeps its block exactly if it keeps its size
+			t.resized(db, k, sh)
+		}
+		return err
 	}
 	ks := t.s.makeSpace(db, k)
 	if ks == nil {
 		return ErrNoMemory
 	}
 	err := t.insert(db, ks, k, v, sh)
+	if err == nil && reportsSize {
+		t.resized(db, k, sh)
+	}
 	if err == nil && t.s.tellNew.Load() {
 		t.s.listener.Added(db, k.Name)
 	}

@@ -22,7 +22,8 @@ func (x *call) makeRoom() bool {
 // primary enforces quotas.
 func (x *call) admitQuota(need int) bool {
 	var room [1]quota.Demand
-	return x.s == nil || x.e.quotas.Admit(x.tx, x.e.quotas.Add(room[:0], 0, x.key.Name, int64(need))) == nil
+	return x.s == nil || x.e.quotas.HasRoom(x.e.quotas.Find(x.key.Name), int64(need)) ||
+		x.e.quotas.Admit(x.tx, x.e.quotas.Add(room[:0], 0, x.key.Name, int64(need))) == nil
 }
 
 // turnAway is for a value that is refused before its handler runs; cmd is the command's name in the log of events. Nothing is locked.

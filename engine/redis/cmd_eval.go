@@ -144,6 +144,11 @@ func (c *client) mayRun(flags script.Flags, declared bool) (oom bool, err error)
 	}
 	if writes && c.e.shared.Quotas.On() {
 		c.e.shared.Quotas.Admit(c.Tx, nil) // evicts what earlier scripts have written in excess
+		if declared && flags&script.AllowOOM == 0 && !c.Tx.Replays() {
+			if q := c.e.shared.Quotas.Exceeded(c.Keys); q != nil {
+				return false, command.ErrQuota(q)
+			}
+		}
 	}
 	if writes && c.e.store.MaxMemory() > 0 {
 		oom = c.Tx.MakeRoom(c.estimate(c.Cmd)) != nil

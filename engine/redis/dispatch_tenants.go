@@ -66,12 +66,17 @@ func (t *transaction) admitQuotas(c *client) error {
 	return command.ErrQuota(c.e.shared.Quotas.Admit(c.Tx, list))
 }
 
-// checkQuotas refuses a script's first write if a quota does. Later writes always run, so that the script is not cut
-// short; the next write outside of it evicts the excess. The flag allow-oom, which any user can set, concerns only
-// maxmemory.
+// checkQuotas refuses a script's first write if a quota does, or if it may need memory and the quota of a declared key is
+// exceeded. Later writes always run, so that the script is not cut short; the next write outside of it evicts the excess.
+// The flag allow-oom, which any user can set, does not exempt from this.
 func (r *runner) checkQuotas(cmd *command.Row) error {
-	if a := r.agent; r.e.shared.Quotas.On() && !a.Tx.Replays() {
-		return command.ErrQuota(quota.Check(a.Demands(nil, a.DB, cmd, a.Args, 0)))
+	a := r.agent
+	if !r.e.shared.Quotas.On() || a.Tx.Replays() {
+		return nil
 	}
-	return nil
+	q := quota.Check(a.Demands(nil, a.DB, cmd, a.Args, 0))
+	if q == nil && cmd.Flags&command.DenyOOM != 0 {
+		q = r.e.shared.Quotas.Exceeded(r.c.Keys)
+	}
+	return command.ErrQuota(q)
 }

@@ -55,6 +55,60 @@ func TestQuotaRejects(t *testing.T) {
 	c.starts("+OK", "set shop:4 v")
 }
 
+func TestScriptsAndMovesStopAtAnExceededQuota(t *testing.T) {
+	c := newRig(t, core.Options{}).client()
+	const full, fill = "-OOM command not allowed: quota 'shop' is exceeded", "return redis.call('set', KEYS[1], 'v')"
+	eval := func(want, text, key string) {
+		t.Helper()
+		if got := c.do("eval", text, "1", key); !strings.HasPrefix(got, want) {
+			t.Errorf("%q on %s: %q, want %q", text, key, got, want)
+		}
+	}
+	c.starts("+OK", "cachesrv quota set shop prefix shop: maxmemory 1mb maxkeys 1 policy reject")
+	c.starts("+OK", "set shop:1 v")
+	eval("+OK", "redis.call('incr', 'runs') "+fill, "shop:2") // it begins within the quota, and is not cut short
+	eval(full, "redis.call('incr', 'runs') "+fill, "shop:3")
+	eval(full, "#!lua\nredis.call('del', 'runs') "+fill, "shop:3")
+	eval("$1", "return redis.call('get', KEYS[1])", "shop:1")
+	eval("+OK", "#!lua\n"+fill, "other")
+	c.want("$1\r\n1\r\n", "get", "runs")
+
+	c.starts(":1", "sadd members a")
+	c.starts(full, "rename other shop:3")
+	c.starts(full, "smove members shop:3 a")
+	c.starts("+OK", "multi")
+	c.starts("+QUEUED", "renamenx other shop:3")
+	c.starts("-EXECABORT Transaction discarded because of: OOM", "exec")
+	c.starts("+OK", "rename shop:2 shop:3")
+	c.starts("+OK", "rename shop:3 outside")
+	eval(":1", "return redis.call('del', KEYS[1])", "shop:1")
+}
+
+func TestQuotaUsageFollowsEveryKindOfWrite(t *testing.T) {
+	r := newRig(t, core.Options{})
+	c, long := r.client(), strings.Repeat("x", 200)
+	c.starts("+OK", "cachesrv quota set unused prefix zz maxmemory 1mb")
+	c.starts("+OK", "cachesrv quota set q prefix q: maxmemory 1mb")
+	for _, line := range []string{"set q:a 1", "incr q:a", "set q:a " + long, "set q:a y" + long[1:], "append q:a " + long, "expire q:a 100",
+		"expire q:a 200", "hset q:h f v", "hset q:h g " + long, "copy q:h q:c", "set q:h v", "rename q:c q:a", "rename q:h out", "del q:a",
+		"cachesrv events set log prefix q:", "set q:a 1", "set q:a " + long} {
+		c.must(strings.Fields(line)...)
+		var keys, bytes int64
+		tx := r.store.NewTx()
+		tx.Enter()
+		tx.Each(0, func(it core.Item) bool {
+			if strings.HasPrefix(string(it.Name()), "q:") {
+				keys, bytes = keys+1, bytes+(it.Bytes()+7)&^7
+			}
+			return true
+		})
+		tx.Leave()
+		if _, got := r.e.shared.Quotas.Report(); !strings.HasPrefix(got[0], fmt.Sprintf("bytes=%d maxmemory=1048576 keys=%d ", bytes, keys)) {
+			t.Errorf("after %.30s: %s, want %d bytes in %d keys", line, got[0], bytes, keys)
+		}
+	}
+}
+
 func TestQuotaEvicts(t *testing.T) {
 	r := newRig(t, core.Options{})
 	c := r.client()

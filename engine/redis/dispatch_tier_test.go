@@ -97,6 +97,24 @@ func TestWhichCommandsReadTheDisk(t *testing.T) {
 	}
 }
 
+func TestIndexesReadNoColdValuesInVain(t *testing.T) {
+	useTier(t, vfs.OS)
+	r := newRig(t, core.Options{})
+	f := r.client()
+	f.must(strings.Fields("FT.CREATE first PREFIX 1 other: SCHEMA t TEXT")...)
+	f.must(strings.Fields("FT.CREATE second PREFIX 1 doc: SCHEMA t TEXT")...)
+	for _, key := range []string{"doc:deleted", "doc:overwritten", "doc:expiring"} {
+		f.must("HSET", key, "t", "word")
+	}
+	r.demoteAll()
+	before := r.store.TierStats()
+	f.feed(request("DEL", "doc:deleted") + request("SET", "doc:overwritten", "x") + request("EXPIRE", "doc:expiring", "100"))
+	if reads := r.store.TierStats().Reads - before.Reads; before.Items != 3 || reads != 0 {
+		t.Errorf("%d reads of %d cold values", reads, before.Items)
+	}
+	f.want("*2\r\n:1\r\n"+bulk("doc:expiring"), "FT.SEARCH", "second", "word", "NOCONTENT")
+}
+
 func TestPipelineReadsInParallelWhileOthersAreServed(t *testing.T) {
 	disk := faults.New(vfs.OS)
 	useTier(t, disk)

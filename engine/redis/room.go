@@ -15,8 +15,13 @@ func (c *client) makeRoom(cmd *command.Row) error {
 		return nil
 	}
 	if c.e.shared.Quotas.On() {
-		if err := c.admitQuotas(cmd); err != nil || c.e.store.MaxMemory() == 0 {
-			return err
+		if !c.FitsQuota(cmd) {
+			if err := c.admitQuotas(cmd); err != nil {
+				return err
+			}
+		}
+		if c.e.store.MaxMemory() == 0 {
+			return nil
 		}
 	}
 	need := c.estimate(cmd)

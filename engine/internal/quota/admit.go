@@ -18,6 +18,22 @@ type Demand struct {
 	Bytes, Keys int64
 }
 
+// HasRoom reports whether a write of about n bytes to one key needs no Admit. q is the key's quota, or nil.
+func (m *Manager) HasRoom(q *Quota, n int64) bool {
+	return (q == nil || n <= q.MaxMemory-q.index.bytes.Load() && (q.MaxKeys == 0 || q.index.keys.Load() < q.MaxKeys)) &&
+		!m.anyExceeded.Load()
+}
+
+// Exceeded returns the quota of one of the keys if it rejects writes and is above its limit already, or nil.
+func (m *Manager) Exceeded(keys []core.Key) *Quota {
+	for _, k := range keys {
+		if q := m.Find(k.Name); q != nil && q.Reject && Check([]Demand{{Quota: q}}) != nil {
+			return q
+		}
+	}
+	return nil
+}
+
 // Add adds a write of about n bytes to a key to the demands of a request.
 func (m *Manager) Add(list []Demand, db int, name []byte, n int64) []Demand {
 	q := m.Find(name)

@@ -160,10 +160,11 @@ func (m *Manager) Define(tx *core.Tx, defined []config.Quota) {
 	m.mu.Lock()
 	m.defined, m.list = defined, list
 	m.mu.Unlock()
-	if m.On() && !wasOn {
-		tx.AddObserver(observer{m}, core.FromNow)
-	} else if wasOn && !m.On() {
+	if wasOn {
 		tx.RemoveObserver(observer{m})
+	}
+	if m.On() { // with its new prefixes
+		tx.AddObserver(observer{m}, core.FromNow)
 	}
 	for _, q := range list {
 		m.noteExcess(q)

@@ -15,6 +15,11 @@ const (
 
 type observer struct{ m *Manager }
 
+var (
+	_ core.PrefixObserver = observer{}
+	_ core.SizeObserver   = observer{}
+)
+
 func (observer) AcceptsColdItems()                   {}
 func (observer) BeforeChange(core.Change, core.Item) {}
 
@@ -23,12 +28,25 @@ func (o observer) Observes(db int, name []byte) bool {
 	return db < o.m.store.Databases() && o.m.Find(name) != nil
 }
 
+func (o observer) Prefixes() (list []string) {
+	for _, q := range o.m.List() {
+		list = append(list, q.Prefix)
+	}
+	return list
+}
+
+func (o observer) Resized(db int, k core.Key, bytes int64) {
+	if q := o.m.Find(k.Name); q != nil && db < o.m.store.Databases() {
+		o.m.track(q, db, k.Hash, bytes)
+	}
+}
+
 func (o observer) AfterChange(c core.Change, now core.Item) {
 	bytes := int64(0)
 	if now.Ok() {
 		bytes = now.Bytes()
 	}
-	o.m.track(o.m.Find(c.Key.Name), c.DB, c.Key.Hash, bytes)
+	o.Resized(c.DB, c.Key, bytes)
 }
 
 func (m *Manager) track(q *Quota, db int, hash uint64, bytes int64) {

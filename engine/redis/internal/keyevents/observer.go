@@ -76,6 +76,14 @@ func (s *state) Observes(db int, name []byte) bool {
 	return slices.ContainsFunc(s.current(), func(r *rule) bool { return r.matches(db, name) })
 }
 
+// Prefixes implements core.PrefixObserver.
+func (s *state) Prefixes() (list []string) {
+	for _, r := range s.current() {
+		list = append(list, string(r.prefix))
+	}
+	return list
+}
+
 // Flushing a database causes no events, and rules stay with the number of their database.
 func (*state) Flushed(int, *core.Slots) {}
 func (*state) Swapped(int, int)         {}

@@ -77,6 +77,8 @@ func (s *state) replace(tx *core.Tx, t target, r *rule) (found bool) {
 	} else if len(old) == 0 {
 		s.server.Store.ExpectAttachments()
 		tx.AddObserver(s, core.FromNow)
+	} else {
+		tx.RefreshObservers()
 	}
 	return found
 }

@@ -59,9 +59,10 @@ func (s *state) start(db int, prefix []byte, limited bool, record func()) error 
 	return s.prefixes.Start(db, prefix, limited, record)
 }
 
-// The methods of core.Observer, which make a job follow SWAPDB.
+// The methods of core.PrefixObserver, which make a job follow SWAPDB.
 
 func (*state) Observes(int, []byte) bool           { return false }
+func (*state) Prefixes() []string                  { return nil }
 func (*state) BeforeChange(core.Change, core.Item) {}
 func (*state) AfterChange(core.Change, core.Item)  {}
 func (*state) Flushed(int, *core.Slots)            {}

@@ -217,6 +217,8 @@ func (s *state) change(tx *core.Tx, modify func(*catalog)) {
 		tx.AddObserver(s, core.FromNow)
 	case had && !has:
 		tx.RemoveObserver(s)
+	case has:
+		tx.RefreshObservers()
 	}
 }
 

@@ -12,6 +12,12 @@ import (
 // Observes selects the keys that have the prefix of an index.
 func (s *state) Observes(db int, name []byte) bool { return db == 0 && s.catalog.Load().covers(name) }
 
+// Prefixes implements core.PrefixObserver.
+func (s *state) Prefixes() []string { return s.catalog.Load().prefixes }
+
+// AcceptsColdItems implements core.ColdObserver: AfterChange reads the few values that it needs.
+func (s *state) AcceptsColdItems() {}
+
 // BeforeChange does nothing, because an index knows what it holds of each key.
 func (s *state) BeforeChange(core.Change, core.Item) {}
 
@@ -23,6 +29,11 @@ func (s *state) AfterChange(c core.Change, now core.Item) {
 		case !e.accepts(now):
 			e.index.Remove(c.Key.Name)
 		case c.Effect != core.MetadataChanged || now.Timed() || !e.index.SetExpiry(c.Key.Name, now.ExpireAt()):
+			var err error
+			if now, err = s.server.Store.ReadCold(now); err != nil { // the tier has reported it
+				e.index.Remove(c.Key.Name)
+				continue
+			}
 			s.put(e, c.View, c.Key, now)
 		}
 	}
