@@ -39,7 +39,7 @@ func testService(b *browser) {
 	b.send("Log in", "No caches.", "key=ADMIN", "secret=admin-secret")
 	for _, part := range []func(){
 		s.users, s.parameters, s.networks, s.creation, s.data, s.security, s.alarms, s.logs, s.backups, s.memcached, s.nodes, s.updates,
-		s.costs, s.readOnly, s.deletion,
+		s.costs, s.readOnly, s.deletion, s.global,
 	} {
 		if part(); b.Failed() {
 			return
@@ -66,7 +66,7 @@ func startService(b *browser) *service {
 	at, addresses := "127.0.0.1:"+strconv.Itoa(port), fmt.Sprintf("127.%d.%d.0/24", 100+port%100, port/100%256) // others may run the same test
 	s.program = filepath.Join(b.TempDir(), "cachesrv")
 	harness.CopyBin(b, s.program)
-	cmd := exec.Command(s.program, "service", "--dir="+s.dir, "--listen="+at, "--addresses="+addresses)
+	cmd := exec.Command(s.program, "service", "--dir="+s.dir, "--listen="+at, "--addresses="+addresses, fmt.Sprint("--peer-listen=127.0.0.1:", harness.FreePort(b)))
 	var log strings.Builder
 	cmd.Stderr = &log
 	if err := cmd.Start(); err != nil {

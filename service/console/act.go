@@ -134,6 +134,14 @@ var confirmations = map[string]string{
 	"ModifyUserGroup": "User group modified.",
 	"DeleteUserGroup": "User group deleted.",
 
+	"CreateGlobalReplicationGroup":       "Global datastore created.",
+	"ModifyGlobalReplicationGroup":       modifying,
+	"FailoverGlobalReplicationGroup":     "Failover started.",
+	"DisassociateGlobalReplicationGroup": "The secondary becomes an independent cache.",
+	"DeleteGlobalReplicationGroup":       "Global datastore deleted.",
+	"PairRegion":                         "Region paired. The link works once it has paired this one too.",
+	"UnpairRegion":                       "Region unpaired.",
+
 	"CreateCacheParameterGroup": "Parameter group created.",
 	"ModifyCacheParameterGroup": "Parameter saved.",
 	"ResetCacheParameterGroup":  "Reset to the default.",

@@ -183,7 +183,7 @@ func (c *cache) facts() []fact {
 	access := c.access()
 	access.Link = c.url("security")
 	facts := []fact{{"Engine", text(c.Engine + " " + c.Version)}, {"Node type", text(c.Type)}, {"Access", access}}
-	facts = append(facts, c.endpointFacts()...)
+	facts = append(append(facts, c.endpointFacts()...), c.membership())
 	facts = append(facts, fact{"Parameter group", linked(c.parameterGroup(), link("parameter-group", "name", c.parameterGroup()))},
 		fact{"Maintenance window (UTC)", text(c.settings.PreferredMaintenanceWindow)})
 	pending := orZero(c.settings.PendingModifiedValues)

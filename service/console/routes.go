@@ -20,6 +20,8 @@ func routes() []route {
 		{"create", "", "Caches", (*visit).create},
 		{serverless, "", "Caches", (*visit).serverless},
 		{"create-serverless", "", "Caches", (*visit).createServerless},
+		{"global-datastores", "Resources", "Global datastores", (*visit).datastores},
+		{"global-datastore", "", "Global datastores", (*visit).datastore},
 		{"backups", "Resources", "Backups", (*visit).backups},
 		{"parameter-groups", "Resources", "Parameter groups", (*visit).parameterGroups},
 		{"parameter-group", "", "Parameter groups", (*visit).parameterGroup},
@@ -34,6 +36,7 @@ func routes() []route {
 		{"logs", "Monitoring", "Logs", (*visit).logGroups},
 		{"log-group", "", "Logs", (*visit).logGroup},
 		{"hosts", "Service", "Hosts", (*visit).hosts},
+		{"regions", "Service", "Regions", (*visit).regions},
 		{"updates", "Service", "Updates", (*visit).updates},
 		{"costs", "Service", "Costs", (*visit).costs},
 	}

@@ -89,9 +89,9 @@ func listed(list []string) cell { return prose(strings.Join(list, ", ")) }
 func status(s string) cell {
 	c := cell{Text: s, Tone: "busy"}
 	switch s {
-	case available, "active", "ok", "leading", "complete", "Successful":
+	case available, "active", "ok", "leading", "complete", "Successful", "primary-only", "associated", "connected":
 		c.Tone = "good"
-	case "alarm", "failed", "Failed", "create-failed", "incompatible-network", "rebooting", "silent", "error":
+	case "alarm", "failed", "Failed", "create-failed", "incompatible-network", "rebooting", "silent", "unreachable", "error":
 		c.Tone = "bad"
 	case "no data", "retired", "expired", "stopped":
 		c.Tone = "soft"
