@@ -203,6 +203,11 @@ tasks:
     deps: [build]
     cmds: ['CACHESRV_BIN={{.BIN}} go test -tags=campaign -count=1 -v -timeout 60m ./e2e/hosts']
 
+  campaign:regions:
+    desc: Test global datastores at a round trip of 100 ms, measuring lag and failovers (20 minutes; CACHESRV_LOAD and CACHESRV_OUTAGE set durations such as 1h)
+    deps: [build]
+    cmds: ['CACHESRV_BIN={{.BIN}} go test -tags=campaign -count=1 -p 1 -v -timeout 3h -run TestGlobal ./e2e/service ./e2e/hosts']
+
   campaign:image:
     desc: Run the image with a shell as the Compose example does, in an isolated directory (needs root)
     deps: [install, build]
