@@ -248,3 +248,20 @@ func TestFailedScaleIn(t *testing.T) {
 		w.awaitServing("shop", "second attempt", w.holding(2))
 	})
 }
+
+// TestMoveInClusterMode: one shard's primary leaves a host that is full.
+func TestMoveInClusterMode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.createServerless("shop", nil)
+		w.store("shop", 1100*megabyte)
+		w.awaitServing("shop", "sharding", func(c *records.Cache) bool { return w.holding(2)(c) && c.Shards[0].Limit < 1200*megabyte })
+		sh := w.serverless("shop").Shards[0]
+		full := sh.Node(sh.Primary).Host
+		memory := []int64{20_000, 20_000, 20_000}
+		memory[full[0]-'1'] = w.s.AllocatedMemory()[full]/megabyte + 1
+		w.withHostMemory(memory...)
+		w.store("shop", 2000*megabyte)
+		w.awaitServing("shop", "move", func(c *records.Cache) bool { return w.holding(2)(c) && c.Process(sh.Primary) == nil })
+	})
+}
