@@ -246,7 +246,7 @@ func (ctl *controller) restoreLimit(c *records.Cache, sh *records.Shard) int64 {
 	if sh.Evicting {
 		return sh.Limit
 	}
-	if ctl.usage.shards[sh.ID] == nil {
+	if len(ctl.usage.shards) != len(c.Shards) { // not all have been measured yet
 		return sizing.Unlimited
 	}
 	return sizing.Reach(ctl.sizingInput(ctl.s.Pin(), c, false), slices.Index(c.Shards, sh))
