@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/cachesrv/cachesrv/config"
@@ -65,7 +66,7 @@ var serverRows = []infoRow{
 }
 
 // buildID is the start of the commit that the program was built from.
-func buildID() string {
+var buildID = sync.OnceValue(func() string {
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, s := range info.Settings {
 			if s.Key == "vcs.revision" && len(s.Value) >= 16 {
@@ -74,7 +75,7 @@ func buildID() string {
 		}
 	}
 	return "0"
-}
+})
 
 func (e *Engine) shownPort() string {
 	if port := e.settings.Get("port"); port != "0" {

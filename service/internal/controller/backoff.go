@@ -16,6 +16,10 @@ const (
 	fastPoll      = 5 * time.Millisecond   // while an operation is in progress
 	slowPoll      = 200 * time.Millisecond // once it has been in progress for long
 	slowThreshold = 5 * time.Second
+
+	// idleResyncPeriod is for a serverless cache without writes. A hung node is killed no later for it: hangTimeout
+	// counts from the last reply, and leaves time for hungMisses polls.
+	idleResyncPeriod = 5 * time.Second
 )
 
 // backoff is an exponentially growing delay.

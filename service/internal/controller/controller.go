@@ -85,7 +85,7 @@ func (ctl *controller) run(ctx context.Context) {
 		if result == Deleted {
 			return
 		}
-		delay := ctl.usage.shorten(ctl.pace.next(c, result, err))
+		delay := ctl.usage.adjust(ctl.pace.next(c, result, err))
 		if err != nil && ctx.Err() == nil {
 			ctl.log.Error("reconcile failed: retrying", "in", delay, "error", err)
 		}

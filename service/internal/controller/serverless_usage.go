@@ -29,6 +29,7 @@ type usage struct {
 	shards     map[string]*shardUsage
 	measuredAt time.Time
 	grewAt     time.Time
+	idle       bool // no shard has changed since it was last measured
 }
 
 type shardUsage struct {
@@ -36,12 +37,17 @@ type shardUsage struct {
 	wantedAt     time.Time
 	peaks        [2]int64 // of the current and the previous peakPeriod
 	rotatedAt    time.Time
+	last         reading
 }
 
-// shorten returns the delay until the next reconcile of a cache whose data may be growing.
-func (u *usage) shorten(delay time.Duration) time.Duration {
+// adjust returns the delay until the next reconcile: shorter while the data grows, and longer for a settled cache
+// without writes.
+func (u *usage) adjust(delay time.Duration) time.Duration {
 	if time.Since(u.grewAt) < resyncPeriod {
 		return min(delay, usagePoll)
+	}
+	if u.idle && delay > resyncPeriod-time.Second {
+		return delay + idleResyncPeriod - resyncPeriod
 	}
 	return delay
 }
@@ -58,6 +64,7 @@ func (ctl *controller) measure(c *records.Cache) (known bool) {
 		all.shards = map[string]*shardUsage{}
 	}
 	maps.DeleteFunc(all.shards, func(id string, _ *shardUsage) bool { return c.Shard(id) == nil })
+	unchanged := 0
 	for _, sh := range c.Shards {
 		var wanted int64
 		for _, n := range sh.Nodes {
@@ -70,6 +77,11 @@ func (ctl *controller) measure(c *records.Cache) (known bool) {
 		}
 		m := ctl.members[sh.Primary]
 		if u != nil && !due && wanted == 0 && !c.Fresh || !m.info.Responding || m.conn == nil {
+			continue
+		}
+		if u != nil && wanted == 0 && !c.Fresh && u.last.current(m.info, now) {
+			u.record(u.used, 0, now)
+			unchanged++
 			continue
 		}
 		text, err := m.conn.Do(machine.PollTimeout, "INFO", "memory")
@@ -88,9 +100,25 @@ func (ctl *controller) measure(c *records.Cache) (known bool) {
 		if m.info.Loading {
 			used = max(used, u.used)
 		}
+		u.last = reading{m.info.ReplID, m.info.Offset, now, !m.info.Loading && max(used-u.used, u.used-used) < 1<<20}
 		u.record(used, wanted, now)
 	}
+	all.idle = unchanged == len(c.Shards)
 	return len(all.shards) == len(c.Shards)
+}
+
+// reading identifies the dataset whose memory was last measured. That is the most expensive part of polling a node.
+type reading struct {
+	history string
+	offset  int64
+	at      time.Time
+	steady  bool // it was close to the one before, so no background task is freeing memory
+}
+
+// current reports whether another measurement can be skipped. It is not skipped for long, since clients' buffers count
+// too.
+func (r reading) current(info machine.Info, now time.Time) bool {
+	return r.steady && r.offset > 0 && r.offset == info.Offset && r.history == info.ReplID && now.Sub(r.at) < 2*peakPeriod
 }
 
 func (u *shardUsage) record(used, wanted int64, now time.Time) {
