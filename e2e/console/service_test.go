@@ -38,7 +38,7 @@ func testService(b *browser) {
 	b.open(s.at)
 	b.send("Log in", "No caches.", "key=ADMIN", "secret=admin-secret")
 	for _, part := range []func(){
-		s.users, s.parameters, s.networks, s.creation, s.data, s.security, s.alarms, s.logs, s.backups, s.memcached, s.nodes, s.updates,
+		s.users, s.parameters, s.networks, s.creation, s.data, s.security, s.alarms, s.logs, s.backups, s.serverless, s.memcached, s.nodes, s.updates,
 		s.costs, s.readOnly, s.deletion, s.global,
 	} {
 		if part(); b.Failed() {
@@ -206,7 +206,7 @@ const started = "Modification started"
 func (s *service) users() {
 	s.open(s.at + "users")
 	s.send("Create user", "Invalid user", "UserId=ann", "UserName=ann", "Passwords.member.1=a-first-password", "AccessString=on +nosuch")
-	if kept := s.eval("[...document.querySelectorAll('[name=UserId], [type=password]')].map(f => f.value).join()"); kept != "ann," {
+	if kept := s.eval("[...document.querySelector('form.card').querySelectorAll('[name=UserId], [type=password]')].map(f => f.value).join()"); kept != "ann," {
 		s.Errorf("after a refusal the form has %q, want the ID without the password", kept)
 	}
 	s.send("Create user", "User created", "Passwords.member.1=a-first-password", "AccessString=on ~* +@all")

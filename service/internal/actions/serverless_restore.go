@@ -139,7 +139,7 @@ func addInitialShards(s *state.State, c *records.Cache) error {
 
 // roomFor returns the limits of a new cache, and the memory that the hosts have for its nodes.
 func roomFor(s *state.State, c *records.Cache) sizing.Cache {
-	in := sizing.Cache{Min: int64(c.Serverless.MinStorageGB) << 30, Max: int64(c.Serverless.MaxStorageGB) << 30, ShardSize: sizing.Unlimited,
+	in := sizing.Cache{Min: int64(c.Serverless.MinStorageGB) << 30, Max: int64(c.Serverless.MaxStorageGB) << 30, ShardSize: cmp.Or(s.Options.ServerlessShardSize, state.DefaultShardSize),
 		FreeTotal: FreeMemory(s) - records.GatewayMemory, Free: map[string]int64{}}
 	if s.Fleet == nil {
 		in.Free[""] = in.FreeTotal

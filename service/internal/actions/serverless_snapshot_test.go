@@ -118,11 +118,13 @@ func TestRestoresThatAreRefused(t *testing.T) {
 	}{
 		{"memcached", snapshotARNPrefix + "shop", 0, "cannot be restored into memcached"},
 		{"memcached", s.ARN("snapshot", "group"), 0, "cannot be restored into memcached"},
+		{"memcached", "/dump.rdb", 0, "not from RDB files"},
 		{"redis", snapshotARNPrefix + "pages", 0, "cannot be restored into redis"},
 		{"redis", snapshotARNPrefix + "shop", 1, "exceeds a DataStorage Maximum"},
 		{"redis", snapshotARNPrefix + "other", 0, "ServerlessCacheSnapshotNotFoundFault"},
 		{"redis", snapshotARNPrefix + "shop /dump.rdb", 0, "one snapshot, or only RDB files"},
 		{"redis", s.ARN("user", "shop"), 0, "not the ARN of a snapshot"},
+		{"redis", filepath.Join(t.TempDir(), "dump.rdb"), 0, "cannot be read"},
 	} {
 		_, err := createServerlessCache(t.Context(), s, &api.CreateServerlessCacheInput{ServerlessCacheName: "new", Engine: c.engine, SnapshotArnsToRestore: strings.Fields(c.arns),
 			CacheUsageLimits: &api.CacheUsageLimits{DataStorage: &api.DataStorage{Maximum: &c.maximum, Unit: "GB"}}})
