@@ -139,7 +139,10 @@ func (b *blocked) deliver(w *engine.Worker) {
 	if !b.mute {
 		w.Out = append(w.Out, b.reply...)
 	}
-	if b.cmd.Flags&command.Write != 0 {
+	// A former primary has no lease, but must still send UNBLOCKED or MOVED. A gateway would also take a connection that
+	// closes in place of a timeout for a write with an unknown outcome.
+	unserved := len(b.reply) > 0 && b.reply[0] == '-' || b.c.gateway.On && string(b.reply) == b.late
+	if b.cmd.Flags&command.Write != 0 && !unserved {
 		b.c.holdReplies()
 	}
 	b.Args, b.someArgs, b.reply = nil, [3][]byte{}, nil
