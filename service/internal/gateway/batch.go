@@ -85,7 +85,7 @@ func (c *Client) Run(each func(i int, reply []byte)) {
 		if c.round(c.g.topology.Load(), each); b.delivered == len(b.calls) {
 			break
 		}
-		if b.delivered > before || b.calls[before].blocks && time.Since(began) > 2*probeTimeout {
+		if b.delivered > before || b.calls[before].blocks && time.Since(began) > 2*c.g.probeTimeout {
 			wait = backoff{}
 		}
 		if wait.began.IsZero() {
@@ -192,7 +192,11 @@ func (c *Client) send(t *topology) {
 		if k.ask != nil {
 			l.out = appendWords(l.out, "ASKING")
 		}
-		l.out = append(l.out, b.requests[k.request[0]:k.request[1]]...)
+		if request := b.requests[k.request[0]:k.request[1]:k.request[1]]; len(l.out) == 0 && len(request) > batchBuffer {
+			l.out = request // not copied; flush does not keep a buffer of this size
+		} else {
+			l.out = append(l.out, request...)
+		}
 		k.link, k.served, blocks = l, l, blocks || k.blocks
 	}
 	for _, l := range used {
@@ -259,6 +263,9 @@ func (c *Client) receive(t *topology, i int) (reply []byte) {
 		case reply[0] == '-' && first == nil:
 			first = errorOf(reply)
 		}
+	}
+	if refusal == nil && first == nil {
+		return reply
 	}
 	if k.blocks && refusal == nil && (temporary(first) || hasCode(first, "UNBLOCKED") && strings.Contains(first.Error(), "instance state changed")) {
 		refusal = errUnavailable // it has stopped waiting, because its keys have moved or the node was demoted

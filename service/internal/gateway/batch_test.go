@@ -49,7 +49,7 @@ func load(t *testing.T, cache *gatewaytest.Cache) (advance, stop func()) {
 				}
 			}
 			rounds.Add(1)
-			time.Sleep(5 * time.Millisecond) // bounds the CPU time
+			time.Sleep(10 * time.Millisecond) // bounds the CPU time
 		}
 	})
 	stop = func() {
@@ -91,11 +91,12 @@ func retry(t *testing.T, n *gatewaytest.Node, words ...string) {
 	})
 }
 
-// TestGrowth takes a cache through a switchover, the conversion to cluster mode, and both kinds of slot migration.
-// The gateway only learns which nodes exist.
+// TestGrowth takes a cache through a switchover, the conversion to cluster mode, both kinds of slot migration, and a
+// switchover within the cluster. The gateway is never given the roles, and finds the last two nodes through the others.
 func TestGrowth(t *testing.T) {
+	t.Parallel()
 	cache := gatewaytest.Start(t, gateway.Redis())
-	cache.SetTimes(gatewaytest.Patience, time.Second)
+	cache.SetTimes(gatewaytest.Patience, gatewaytest.Patience, time.Second)
 	first := cache.Primary
 	second := gatewaytest.StartNode(t, 0)
 	second.Do(t, "REPLICAOF", "127.0.0.1", first.Port)
@@ -168,6 +169,18 @@ func TestGrowth(t *testing.T) {
 	advance() // with ASK
 	retry(t, fourth, "CLUSTER", "SETSLOT", "3300", "NODE", to)
 	step()
+
+	fifth := gatewaytest.StartNode(t, harness.FreeNodePort(t), "cluster-enabled", "yes", "cluster-allow-replica-migration", "no")
+	retry(t, fifth, "CLUSTER", "MEET", "127.0.0.1", third.Port)
+	retry(t, fifth, "CLUSTER", "REPLICATE", to)
+	awaitInfo(t, fifth, "master_link_status:up")
+	awaitInfo(t, fourth, "blocked_clients:1")
+	awaitInfo(t, fourth, "group_heirs:1")
+	await(t, "CLUSTER FAILOVER", func() bool { // it replies before it knows the outcome, so the controller repeats it too
+		_, _ = fifth.Try("CLUSTER", "FAILOVER")
+		return harness.Poll(2*time.Second, 10*time.Millisecond, func() bool { return strings.Contains(fourth.Do(t, "INFO", "replication").(string), "role:slave") })
+	})
+	step()
 	stop()
 
 	for cursor != "0" {
@@ -208,8 +221,13 @@ func TestRefusalHaltsThePipeline(t *testing.T) {
 	link.talk("EXEC => HALTED\nSET k 2 => HALTED\nRESUME => OK\nGET k => nil")
 }
 
-// cutter forwards connections to a node. When it is armed, it closes the next connection whose reply has a marker.
-func cutter(t *testing.T, to string, armed *atomic.Bool) net.Listener {
+type faults struct {
+	cut  atomic.Bool // close the next connection whose reply has the word "marker"
+	hang atomic.Bool // drop all replies
+}
+
+// proxy forwards connections to a node, and returns its own address.
+func proxy(t *testing.T, to string, f *faults) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -234,35 +252,64 @@ func cutter(t *testing.T, to string, armed *atomic.Bool) net.Listener {
 				defer conn.Close()
 				for buffer := make([]byte, 64<<10); ; {
 					n, err := node.Read(buffer)
-					if err != nil || bytes.Contains(buffer[:n], []byte("marker")) && armed.Swap(false) {
+					if err != nil || bytes.Contains(buffer[:n], []byte("marker")) && f.cut.Swap(false) {
 						return
 					}
-					_, _ = conn.Write(buffer[:n])
+					if !f.hang.Load() {
+						_, _ = conn.Write(buffer[:n])
+					}
 				}
 			}()
 		}
 	}()
-	return l
+	return l.Addr().String()
 }
 
 func TestLostConnection(t *testing.T) {
 	cache := gatewaytest.Start(t, gateway.Redis())
-	var armed atomic.Bool
-	cache.Settings.Nodes = []gateway.Node{{Address: cutter(t, cache.Primary.Address, &armed).Addr().String()}}
+	var faults faults
+	cache.Settings.Nodes = []gateway.Node{{Address: proxy(t, cache.Primary.Address, &faults)}}
 	cache.Apply(t)
 	c := dial(t, cache)
 	c.talk("SET k marker => OK\nRPUSH list marker marker => 2")
 
-	armed.Store(true)
+	faults.cut.Store(true)
 	c.talk("GET k => marker")
-	armed.Store(true)
+	faults.cut.Store(true)
 	c.talk("LPOP list => -ERR the connection to a cache node was lost; the request may or may not have been executed")
 	c.talk("LLEN list => 1")
 }
 
+// TestHungPrimary: a primary stops responding, and another node takes over. Requests in flight end without a reload.
+func TestHungPrimary(t *testing.T) {
+	t.Parallel() // it mostly waits
+	cache := gatewaytest.Start(t, gateway.Redis())
+	successor := gatewaytest.StartNode(t, 0)
+	successor.Do(t, "REPLICAOF", "127.0.0.1", successor.Port) // so that it claims no slot
+	var faults faults
+	primary := proxy(t, cache.Primary.Address, &faults)
+	cache.Settings.Nodes, cache.Settings.Primaries = []gateway.Node{{Address: primary}, {Address: successor.Address}}, []string{primary}
+	cache.Apply(t)
+	reader, writer, subscriber := dial(t, cache), dial(t, cache), dial(t, cache)
+	reader.talk("SET k old => OK")
+	writer.talk("GET k => old")
+	subscriber.talk("SUBSCRIBE news => [subscribe news 1]")
+
+	successor.Do(t, "REPLICAOF", "NO", "ONE")
+	successor.Do(t, "SET", "k", "new")
+	faults.hang.Store(true)
+	reader.send("GET k")
+	writer.send("INCR n")
+	reader.expect("new")
+	writer.expect("-ERR the connection to a cache node was lost...")
+	writer.talk("INCR n => 1")
+	await(t, "the subscription", func() bool { return writer.do("PUBLISH news 1").Str == "1" })
+	subscriber.expect("[message news 1]")
+}
+
 func TestHoldLimit(t *testing.T) {
 	cache := gatewaytest.Start(t, gateway.Redis())
-	cache.SetTimes(50*time.Millisecond, time.Second)
+	cache.SetTimes(gatewaytest.Patience, 50*time.Millisecond, time.Second)
 	c := dial(t, cache)
 	await(t, "a write", func() bool { return c.do("SET k 1").Str == "OK" })
 	cache.Primary.Stop()

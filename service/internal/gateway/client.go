@@ -115,7 +115,9 @@ func (c *Client) serveRequests() error {
 			c.g.meter.bytesIn.Add(int64(len(c.in.bytes()) - had))
 			c.received = time.Now()
 			c.setBusy(true)
-			err = c.feed(session)
+			if err = c.feed(session); c.g.drain.Load() != running {
+				c.received = time.Now() // a client whose request was held is not quiet
+			}
 		case errors.Is(err, os.ErrDeadlineExceeded):
 			c.setBusy(true)
 			err = c.maintain()

@@ -107,7 +107,7 @@ func (c *client) expectClosed() {
 
 func await(t testing.TB, what string, done func() bool) {
 	t.Helper()
-	if !harness.Poll(gatewaytest.Patience, 5*time.Millisecond, done) {
+	if !harness.Poll(gatewaytest.Patience, 20*time.Millisecond, done) {
 		t.Fatal("timed out: " + what)
 	}
 }
@@ -173,7 +173,7 @@ func TestPipelineWithoutReading(t *testing.T) {
 
 func TestDrain(t *testing.T) {
 	cache := gatewaytest.Start(t, gateway.Redis())
-	cache.SetTimes(gatewaytest.Patience, 20*time.Millisecond)
+	cache.SetTimes(gatewaytest.Patience, gatewaytest.Patience, 20*time.Millisecond)
 	idle, inMulti, blocked := dial(t, cache), dial(t, cache), dial(t, cache)
 	idle.talk(`PING => PONG`)
 	inMulti.talk("MULTI => OK\nRPUSH list x => QUEUED")

@@ -6,9 +6,9 @@ package gateway
 
 import "time"
 
-// SetTimes shortens the limits. It must be called before a client connects.
-func (g *Gateway) SetTimes(hold, quiet time.Duration) {
+// SetTimes changes the time limits. It must be called before a client connects.
+func (g *Gateway) SetTimes(probe, hold, quiet time.Duration) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.holdLimit, g.quietTime = hold, quiet
+	g.probeTimeout, g.holdLimit, g.quietTime = probe, hold, quiet
 }

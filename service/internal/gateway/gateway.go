@@ -42,17 +42,19 @@ const (
 
 	maxRefusals  = 128 // handshakes that only serve to report the connection limit
 	releaseAfter = 5 * time.Second
+	releaseEvery = 64 // closed connections
 )
 
 // Gateway serves the endpoints of one cache.
 type Gateway struct {
-	log       hclog.Logger
-	frontend  Frontend
-	commands  redis.Passing
-	keeper    *certs.Keeper
-	started   time.Time
-	holdLimit time.Duration // how long a request may be retried
-	quietTime time.Duration // how long a connection must be quiet before a drain closes it
+	log          hclog.Logger
+	frontend     Frontend
+	commands     redis.Passing
+	keeper       *certs.Keeper
+	started      time.Time
+	probeTimeout time.Duration
+	holdLimit    time.Duration // how long a request may be retried
+	quietTime    time.Duration // how long a connection must be quiet before a drain closes it
 
 	settings  atomic.Pointer[activeSettings]
 	loads     atomic.Int64
@@ -91,10 +93,10 @@ func (s *activeSettings) allows(peer netip.Addr) bool {
 func New(s Settings, frontend Frontend, log hclog.Logger) (*Gateway, error) {
 	g := &Gateway{
 		log: log, frontend: frontend, commands: redis.NewPassing(), keeper: certs.NewKeeper(log), started: time.Now(),
-		holdLimit: defaultHoldLimit, quietTime: defaultQuietTime, clients: map[*Client]struct{}{},
+		probeTimeout: defaultProbeTimeout, holdLimit: defaultHoldLimit, quietTime: defaultQuietTime, clients: map[*Client]struct{}{},
 	}
-	g.release = g.after(releaseAfter, debug.FreeOSMemory)
-	g.release.Stop()
+	g.release, g.refresher.followUp = g.after(time.Hour, debug.FreeOSMemory), g.after(time.Hour, g.refreshInBackground)
+	g.stopTimers()
 	g.topology.Store(&topology{ranges: []slotRange{{last: core.SlotCount - 1}}})
 	if err := g.Reload(s); err != nil {
 		return nil, err
@@ -137,7 +139,7 @@ func (g *Gateway) after(delay time.Duration, f func()) *time.Timer {
 	return time.AfterFunc(delay, func() { engine.Go("gateway timer", g.log, f) })
 }
 
-// scheduleRelease returns free memory to the system once no client has grown a buffer for a while.
+// scheduleRelease returns free memory to the system once it has not been called for a while.
 func (g *Gateway) scheduleRelease() { g.release.Reset(releaseAfter) }
 
 func (g *Gateway) eachClient(f func(*Client)) {
@@ -239,6 +241,9 @@ func (g *Gateway) open(conn *net.TCPConn, at *net.TCPAddr) {
 			g.mu.Lock()
 			delete(g.clients, c)
 			g.mu.Unlock()
+			if c.id%releaseEvery == 0 {
+				g.scheduleRelease()
+			}
 			g.serving.Done()
 		}()
 		c.serve(true)
@@ -304,5 +309,10 @@ func (g *Gateway) Close() {
 		case <-time.After(maxHoldStep): // a client or link may have been opened meanwhile
 		}
 	}
+	g.stopTimers()
+}
+
+func (g *Gateway) stopTimers() {
 	g.release.Stop()
+	g.refresher.followUp.Stop()
 }

@@ -22,8 +22,8 @@ import (
 )
 
 const (
-	probeTimeout = 2 * time.Second // for connecting, and for the gateway's own requests
-	stallTimeout = 3 * time.Second // a client's request that gets no reply for this long triggers a refresh
+	defaultProbeTimeout = 2 * time.Second // for connecting, and for the gateway's own requests
+	stallTimeout        = 3 * time.Second // a client's request that gets no reply for this long triggers a refresh
 )
 
 // linkMode is what a client uses a link for.
@@ -97,7 +97,7 @@ func (g *Gateway) dial(n *node, mode linkMode, setup ...[]byte) (*link, error) {
 	s := g.settings.Load()
 	var conn net.Conn
 	var err error
-	if dialer := (net.Dialer{Timeout: probeTimeout}); n.Socket != "" {
+	if dialer := (net.Dialer{Timeout: g.probeTimeout}); n.Socket != "" {
 		err = machine.WithSocketPath(filepath.Dir(n.Socket), filepath.Base(n.Socket), func(path string) (err error) {
 			conn, err = dialer.Dial("unix", path)
 			return err
@@ -131,7 +131,7 @@ func (g *Gateway) dial(n *node, mode linkMode, setup ...[]byte) (*link, error) {
 // exchange sends encoded commands and returns the last reply, or the first error. It takes at most probeTimeout. The
 // reply is valid until the link's next use.
 func (l *link) exchange(commands ...[]byte) (reply []byte, err error) {
-	if err := l.socket.SetDeadline(time.Now().Add(probeTimeout)); err != nil {
+	if err := l.socket.SetDeadline(time.Now().Add(l.node.g.probeTimeout)); err != nil {
 		return nil, err
 	}
 	if _, err := l.conn.Write(bytes.Join(commands, nil)); err != nil {
@@ -216,7 +216,9 @@ func (l *link) flush(now time.Time, blocks bool) (sent bool, err error) {
 	if err == nil {
 		n, err = l.conn.Write(l.out)
 	}
-	l.out = l.out[:0]
+	if l.out = l.out[:0]; cap(l.out) > batchBuffer {
+		l.out = nil
+	}
 	return n > 0, err
 }
 

@@ -39,8 +39,9 @@ type node struct {
 
 // nodeState is immutable.
 type nodeState struct {
-	up        bool      // it serves requests
-	hungSince time.Time // since when probes have timed out; zero if the last one did not
+	up        bool          // it serves requests
+	hungSince time.Time     // since when probes have timed out; zero if the last one did not
+	hungFor   time.Duration // from the first of these timeouts to the last
 	runID     string
 	cluster   bool
 	primary   bool
@@ -136,9 +137,9 @@ func (n *node) probe() {
 		n.answered, n.verified = state, true
 	case hasCode(err, "BUSY"): // a script is running, and SCRIPT KILL has to reach it
 		state, n.verified = n.answered, true
-	case errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, context.DeadlineExceeded):
-		if state = (nodeState{hungSince: before.hungSince}); state.hungSince.IsZero() {
-			state.hungSince = time.Now()
+	case errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, net.ErrClosed):
+		if state = (nodeState{hungSince: time.Now()}); !before.hungSince.IsZero() {
+			state.hungSince, state.hungFor = before.hungSince, time.Since(before.hungSince)
 		}
 	default:
 		state = nodeState{}

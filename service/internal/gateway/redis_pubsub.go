@@ -164,6 +164,14 @@ func (l *link) changeSubscriptions(command string, names []string) (result error
 	return err
 }
 
+// unsubscribe ends a subscription. A node that has lost the channel's slot has done so already. After any other error
+// the link is closed, which wakes the client to restore its other subscriptions.
+func (l *link) unsubscribe(kind int, name string) {
+	if err := l.changeSubscriptions(commandPrefixes[kind]+"unsubscribe", []string{name}); err != nil && !hasCode(err, "MOVED") {
+		l.close()
+	}
+}
+
 // UNSUBSCRIBE, PUNSUBSCRIBE, SUNSUBSCRIBE [name ...]
 func cmdUNSUBSCRIBE(s *redisSession, args [][]byte) error {
 	kind, names := kindOf(s.route.Name, "unsubscribe"), texts(args[1:])
@@ -177,8 +185,8 @@ func cmdUNSUBSCRIBE(s *redisSession, args [][]byte) error {
 	s.run()
 	var reply []byte
 	for _, name := range names {
-		if l := links[name]; l != nil && l.changeSubscriptions(s.route.Name, []string{name}) != nil {
-			l.close() // the client is woken, and restores the link's other subscriptions
+		if l := links[name]; l != nil {
+			l.unsubscribe(kind, name)
 		}
 		delete(links, name)
 		reply = s.appendConfirmation(reply, kind, resp.AppendBulkString(nil, name))
@@ -210,8 +218,8 @@ func (s *redisSession) resubscribe() error {
 			// A node ends the subscriptions of a slot that it has lost, and repeating one that it has kept does no harm.
 			slot := homeSlot(kind, name)
 			if owner := t.owner(slot); l.closed.Load() || kind == toShardChannel && (moved || owner != nil && owner != l.node) {
-				if owner != l.node && l.changeSubscriptions(commandPrefixes[kind]+"unsubscribe", []string{name}) != nil {
-					l.close()
+				if owner != l.node {
+					l.unsubscribe(kind, name)
 				}
 				restored, err := s.subscribe(kind, slot, []string{name})
 				if err != nil {

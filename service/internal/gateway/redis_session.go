@@ -218,6 +218,8 @@ func cacheHandler(r redis.Route) handler {
 		return cmdINFO
 	case "dbsize", "keys", "randomkey", "flushall", "flushdb", "script|exists", "script|kill", "function|kill", "pubsub|shardchannels", "pubsub|shardnumsub":
 		return cmdOnAllShards
+	case "ts.queryindex", "ts.mget", "ts.mrange", "ts.mrevrange":
+		return cmdLabelQuery
 	case "script|load":
 		return cmdSCRIPTLOAD
 	case "script|flush":
@@ -231,7 +233,7 @@ func cacheHandler(r redis.Route) handler {
 	switch {
 	case forwardable(r):
 		return forward
-	case r.Module && r.Slot < 0:
+	case strings.HasPrefix(r.Name, "ft.") && r.Name != "ft.config" && r.Name != "ft.debug": // any node answers for all shards
 		return forwardAlone
 	}
 	return nil
@@ -272,8 +274,17 @@ func (s *redisSession) queue(args [][]byte) {
 
 // forwardAlone forwards a request that may involve all shards, so it is ordered with all others.
 func forwardAlone(s *redisSession, args [][]byte) error {
-	reply, _ := s.roundTrip(callOf(s.route), appendCommand(nil, args))
-	return s.answer(s.c.g.hideAddresses(reply))
+	if t := s.c.g.topology.Load(); t.cluster && time.Since(t.made) > keylessCheck {
+		s.c.g.refresh()
+	}
+	// The node calls the other shards, and reports an error if their slots are moving.
+	idempotent := s.route.Reads || strings.HasPrefix(s.route.Name, "cachesrv|invalidate")
+	for wait := (backoff{}); ; {
+		reply, _ := s.roundTrip(callOf(s.route), appendCommand(nil, args))
+		if err := errorOf(reply); !idempotent || !temporary(err) || errors.Is(err, errUnavailable) || !s.c.hold(&wait) {
+			return s.answer(s.c.g.hideAddresses(reply))
+		}
+	}
 }
 
 // hideAddresses removes the addresses of nodes from an error reply.

@@ -87,6 +87,13 @@ const commands = `
 	HSET doc4 n 2 => 1
 	FT.SEARCH idx * NOCONTENT SORTBY n => [2 doc1 doc4]
 	FT.DROPINDEX idx DD => OK
+	TS.ADD {b}ts 1 1 LABELS l x => 1
+	TS.ADD {a}ts 1 2 LABELS l x m y => 1
+	TS.MGET FILTER m=y => [[{a}ts [] [1 2]]]
+	TS.QUERYINDEX l=x m= => [{b}ts]
+	TS.MRANGE - + FILTER l=x GROUPBY l REDUCE sum => -ERR 'ts.mrange' is not supported with GROUPBY by a serverless cache
+	DEL {a}ts => 1
+	DEL {b}ts => 1
 	CACHESRV TAG a old => 1
 	CACHESRV TAG b old => 1
 	CACHESRV INVALIDATE old => 2
@@ -130,13 +137,11 @@ func TestLogin(t *testing.T) {
 	cache := gatewaytest.Start(t, gateway.Redis())
 	cache.Primary.Do(t, "ACL", "SETUSER", "app", "on", ">pw", "~app:*", "+get", "+set", "+multi", "+exec")
 	cache.Primary.Do(t, "ACL", "SETUSER", "plain", "on", ">pw", "~*", "+set", "+get")
-	revoker := wrap(t, cache.Dial(t))
 	admin, err := net.Dial("tcp", cache.Primary.Address)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer admin.Close()
-	revoker.talk(`PING => PONG`)
 	node := wrap(t, admin)
 	node.talk("AUTH cachesrv-service secret => OK\nACL SETUSER default off => OK")
 
@@ -180,8 +185,14 @@ func TestSubscriptions(t *testing.T) {
 	publisher.talk("PUBLISH a 1 => 1\nPUBLISH news 2 => 1\nSPUBLISH s 3 => 1\nPUBSUB NUMSUB a => [a 1]")
 	c.expect("[message a 1]", "[pmessage n* news 2]", "[smessage s 3]")
 
+	links := func() string { return cache.Primary.Do(t, "CLIENT", "LIST", "TYPE", "pubsub").(string) }
+	killed, _, _ := strings.Cut(links(), " ")
 	cache.Primary.Do(t, "CLIENT", "KILL", "TYPE", "pubsub")
-	await(t, "the subscription", func() bool { return publisher.do("SPUBLISH s again").Str == "1" })
+	await(t, "the subscriptions", func() bool {
+		list := links()
+		return !strings.Contains(list, killed+" ") && strings.Contains(list, "sub=2 psub=1 ssub=1")
+	})
+	publisher.talk("SPUBLISH s again => 1")
 	c.expect("[smessage s again]")
 	c.send("UNSUBSCRIBE", "PUNSUBSCRIBE", "SUNSUBSCRIBE s", "UNSUBSCRIBE", "GET a")
 	c.expect("[unsubscribe a 2]", "[unsubscribe b 1]", "[punsubscribe n* 0]", "[sunsubscribe s 0]", "[unsubscribe nil 0]", "nil")

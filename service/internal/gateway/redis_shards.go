@@ -38,6 +38,14 @@ func cmdOnAllShards(s *redisSession, args [][]byte) error {
 	return s.answer(combine(s.route.Name, replies))
 }
 
+// TS.QUERYINDEX, TS.MGET, TS.MRANGE, TS.MREVRANGE. Each shard reports its own series, so groups would be incomplete.
+func cmdLabelQuery(s *redisSession, args [][]byte) error {
+	if slices.ContainsFunc(texts(args), func(word string) bool { return strings.EqualFold(word, "groupby") }) {
+		return unsupported(s.route.Name, "with GROUPBY ")
+	}
+	return cmdOnAllShards(s, args)
+}
+
 // combine makes one reply of those of all shards.
 func combine(command string, replies []Reply) []byte {
 	if strings.HasSuffix(command, "|kill") { // the shards without a running script answer NOTBUSY
@@ -54,14 +62,8 @@ func combine(command string, replies []Reply) []byte {
 			sum += r.Int
 		}
 		return resp.AppendInt(nil, sum)
-	case "keys", "pubsub|shardchannels":
-		var elements []byte
-		count := 0
-		for _, r := range replies {
-			h, _ := readHeader(r.raw)
-			elements, count = append(elements, r.raw[h.size:]...), count+h.elements
-		}
-		return append(resp.AppendArray(nil, count), elements...)
+	case "keys", "pubsub|shardchannels", "ts.queryindex", "ts.mget", "ts.mrange", "ts.mrevrange":
+		return concatenate(replies)
 	case "randomkey":
 		if found := slices.DeleteFunc(slices.Clone(replies), func(r Reply) bool { return r.Null }); len(found) > 0 {
 			return found[rand.IntN(len(found))].raw
@@ -72,6 +74,20 @@ func combine(command string, replies []Reply) []byte {
 		return combineNumbers(replies, func(a, b int64) int64 { return a + b })
 	}
 	return replies[0].raw
+}
+
+// concatenate joins arrays, sets or maps.
+func concatenate(lists []Reply) []byte {
+	var elements []byte
+	count := 0
+	for _, r := range lists {
+		h, _ := readHeader(r.raw)
+		elements, count = append(elements, r.raw[h.size:]...), count+h.elements
+	}
+	if lists[0].Type == '%' {
+		count /= 2
+	}
+	return append(fmt.Appendf(nil, "%c%d\r\n", lists[0].Type, count), elements...)
 }
 
 // combineNumbers returns the first of several lists, with each of its numbers folded with those at the same position.

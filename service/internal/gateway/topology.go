@@ -52,6 +52,7 @@ func (t *topology) nodeAt(address string) *node {
 type refresher struct {
 	started   atomic.Uint64
 	scheduled atomic.Bool // see refreshInBackground
+	followUp  *time.Timer // refreshes again while it is unknown whether a node hangs
 
 	mu           sync.Mutex // held during a refresh; guards the fields below
 	owners       []*node    // scratch, by slot
@@ -59,8 +60,9 @@ type refresher struct {
 }
 
 const (
-	removalGrace = 5 * time.Second // for the requests in flight to a node that is no longer in the settings
-	replicaCheck = 5 * time.Second // how old the topology may be when a client reads from replicas
+	removalGrace = 5 * time.Second        // for the requests in flight to a node that is no longer in the settings
+	replicaCheck = 5 * time.Second        // how old the topology may be when a client reads from replicas
+	keylessCheck = 100 * time.Millisecond // how old it may be for a command without keys, which no node redirects
 )
 
 // refresh returns a topology from probes that began after the call. Concurrent callers share one refresh.
@@ -206,8 +208,12 @@ func (r *refresher) assignSlots(t, old *topology, recorded []string) {
 // too long, and those that have left the cache. It reports whether any has left.
 func (g *Gateway) abandonNodes(t, old *topology) (removed bool) {
 	for _, n := range t.nodes {
-		if since := n.state.Load().hungSince; !since.IsZero() && (t.complete || time.Since(since) > g.holdLimit) {
+		switch state := n.state.Load(); {
+		case state.hungSince.IsZero():
+		case t.complete && state.hungFor > 0 || state.hungFor > g.holdLimit: // one timeout may be a pause before a switchover
 			n.closeLinks()
+		default: // blocked clients and subscribers have no deadline that would trigger the next refresh
+			g.refresher.followUp.Reset(g.probeTimeout)
 		}
 	}
 	for _, n := range old.nodes {

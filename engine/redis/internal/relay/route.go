@@ -21,7 +21,6 @@ type Route struct {
 	Reads    bool // it only reads data
 	Writes   bool // it may change data or publish a message
 	Blocks   bool // it may wait for another client
-	Module   bool // without keys, any node answers it for the whole cluster
 	Portable bool // without keys, its result does not depend on the node
 }
 
@@ -40,7 +39,7 @@ func RouteOf(t *command.Table, args [][]byte) (Route, error) {
 			return Route{}, command.ErrUnknownSub(cmd, args[1])
 		}
 	}
-	r := Route{Name: cmd.Full, Reads: cmd.Flags&command.ReadOnly != 0, Module: cmd.Module != ""}
+	r := Route{Name: cmd.Full, Reads: cmd.Flags&command.ReadOnly != 0}
 	if !cmd.ArityOK(len(args)) {
 		return r, command.ErrArity(cmd)
 	}
