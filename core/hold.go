@@ -27,6 +27,7 @@ func (t *Tx) HoldLong() {
 
 // endLong takes the marks away; the shards are still locked. Who waits is told after they are free.
 func (t *Tx) endLong() {
+	t.s.Wake() // the store may have seemed idle meanwhile
 	t.s.holds.n.Add(-1)
 	t.eachHeld(func(i int) { t.s.holds.mark[i].Store(false) })
 }
@@ -91,6 +92,7 @@ func (s *Store) tryLock(i int) bool {
 // false; try again when OnFree calls.
 func (t *Tx) TryLock1(k Key) bool {
 	t.mustBeFree()
+	t.s.Wake()
 	i := int(k.Hash >> t.s.shift)
 	if !t.s.tryLock(i) {
 		return false
@@ -105,6 +107,9 @@ func (t *Tx) TryLock(keys []Key) bool {
 		return t.TryLock1(keys[0])
 	}
 	t.mustBeFree()
+	if len(keys) > 0 {
+		t.s.Wake()
+	}
 	t.collect(keys)
 	for n, i := range t.held {
 		if !t.s.tryLock(int(i)) {
@@ -119,6 +124,7 @@ func (t *Tx) TryLock(keys []Key) bool {
 // TryLockAll: see TryLock1.
 func (t *Tx) TryLockAll() bool {
 	t.mustBeFree()
+	t.s.Wake()
 	for i := range t.s.shards {
 		if !t.s.tryLock(i) {
 			for j := range i {

@@ -60,6 +60,10 @@ func TestEveryLockEndsIdleness(t *testing.T) {
 			"Lock":      func() { tx.Lock([]Key{a, b}); tx.Unlock() },
 			"LockAll":   func() { tx.LockAll(); tx.Unlock() },
 			"Exclusive": func() { tx.Exclusive(func() {}) },
+
+			"TryLock1":   func() { tx.TryLock1(a); tx.Unlock() },
+			"TryLock":    func() { tx.TryLock([]Key{a, b}); tx.Unlock() },
+			"TryLockAll": func() { tx.TryLockAll(); tx.Unlock() },
 		} {
 			countTicks(tick, IdleTick, time.Minute)
 			next, began := tick.Next(IdleTick), time.Now()
@@ -68,6 +72,29 @@ func TestEveryLockEndsIdleness(t *testing.T) {
 			tx.Leave()
 			if <-next; time.Since(began) > time.Second {
 				t.Errorf("the first tick came %v after %s", time.Since(began), name)
+			}
+		}
+	})
+}
+
+// A script may write long after it has locked its keys.
+func TestTheEndOfALongCommandEndsIdleness(t *testing.T) {
+	withIdleStore(t, func(s *Store, tick *Ticker) {
+		tx := s.NewTx()
+		for name, hold := range map[string]func(work func()){
+			"HoldLong":  func(work func()) { tx.Lock1(s.Key([]byte("a"))); tx.HoldLong(); work(); tx.Unlock() },
+			"Exclusive": tx.Exclusive,
+		} {
+			var next <-chan time.Time
+			tx.Enter()
+			hold(func() {
+				countTicks(tick, IdleTick, time.Minute)
+				next = tick.Next(IdleTick)
+			})
+			tx.Leave()
+			ended := time.Now()
+			if <-next; time.Since(ended) > time.Second {
+				t.Errorf("the first tick came %v after the end of %s", time.Since(ended), name)
 			}
 		}
 	})

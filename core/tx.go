@@ -116,6 +116,7 @@ func (t *Tx) Exclusive(f func()) {
 		t.alone, t.s.alone = false, nil
 		t.s.gate.Unlock()
 		t.s.waiters.end()
+		t.s.Wake() // if f took long, the store has seemed idle
 		t.Enter()
 	}()
 	defer t.recordAttached()
