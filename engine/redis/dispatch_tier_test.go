@@ -97,7 +97,7 @@ func TestWhichCommandsReadTheDisk(t *testing.T) {
 	}
 }
 
-func TestIndexesReadNoColdValuesInVain(t *testing.T) {
+func TestIndexesReadOnlyNeededColdValues(t *testing.T) {
 	useTier(t, vfs.OS)
 	r := newRig(t, core.Options{})
 	f := r.client()
