@@ -33,7 +33,7 @@ func memoryRows() []Row {
 		{Name: "maxmemory-samples", Kind: Int(1, math.MaxInt32), Default: "5", Engines: Both, Live: true,
 			Doc: "Number of keys sampled for each eviction. At the default of 5, the adaptive policies sample 16 and the density policies 64."},
 		{Name: "maxmemory-wait", Kind: Int(0, math.MaxInt32), Default: "0", Engines: Redis, Live: true,
-			Doc: "Milliseconds for which a write that does not fit waits for a higher limit or for free memory before it is rejected, with `noeviction`; 0: not at all. The client's later requests wait behind it. `CACHESRV WATCH-MEMORY` reports such writes."},
+			Doc: "Milliseconds for which a write that does not fit waits for a higher limit or for free memory before it is rejected, with `noeviction`; 0: not at all. A write that would leave less than 2 MiB free waits too, and then runs. The client's later requests wait behind it. `CACHESRV WATCH-MEMORY` reports such writes."},
 		{Name: "quota", Kind: quotas(), Engines: Both, Live: true,
 			Doc: "Memory quotas by key prefix, each as `name PREFIX prefix MAXMEMORY bytes`, optionally followed by `MAXKEYS n` and by `POLICY evict` (the default) or `POLICY reject`. Several lines of a redis.conf add up."},
 		{Name: "maxmemory-clients", Kind: MemOrPercent(0, math.MaxInt64), Default: "0", Engines: Redis, Live: true,

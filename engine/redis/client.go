@@ -78,8 +78,7 @@ type client struct {
 	bundled   bool // the journal has got a MULTI for the current command and what observers attach to it
 	writesKey bool // inside WriteKey
 
-	// For maxmemory-wait: before a request is admitted, and when it then turns out to need more.
-	waitToBegin, waitToFinish memwait.Wait
+	roomWait memwait.Wait // for maxmemory-wait
 
 	calledFor *callOrigin // only in a call from another shard on behalf of a user
 }

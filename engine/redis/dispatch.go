@@ -182,8 +182,11 @@ func (c *client) request() *command.Row {
 	err = c.execute(cmd)
 	if err == errRoom {
 		c.W.Out = c.W.Out[:mark]
-		if err = c.withRoom(cmd); err == command.ErrOOM && c.suspendForRoom(&c.waitToFinish, c.short) {
-			return nil
+		if err = c.withRoom(cmd); err == errRoom { // unlike after an ErrOOM of the command, nothing has changed
+			if c.suspendForRoom(c.short) {
+				return nil
+			}
+			err = command.ErrOOM
 		}
 	}
 	if err == errHeld {
@@ -312,7 +315,7 @@ func (c *client) admit(cmd *command.Row) error {
 		return nil
 	}
 	if cmd.Flags&command.Write != 0 {
-		if err := c.makeRoom(cmd); err != nil && (err != command.ErrOOM || !c.suspendForRoom(&c.waitToFinish, int64(c.estimate(cmd)))) {
+		if err := c.makeRoom(cmd); err != nil && (err != command.ErrOOM || !c.suspendForRoom(int64(c.estimate(cmd)))) {
 			return err
 		}
 	}

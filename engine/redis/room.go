@@ -115,7 +115,7 @@ func (c *client) NeedRoom(n int64) error {
 	return errRoom
 }
 
-// withRoom makes the room that a command has asked for, and runs it again.
+// withRoom makes the room that a command has asked for, and runs it again. It returns errRoom if there is none.
 func (c *client) withRoom(cmd *command.Row) (err error) {
 	mark, before := len(c.W.Out), c.st.lookups()
 	defer c.st.restore(before)
@@ -128,5 +128,5 @@ func (c *client) withRoom(cmd *command.Row) (err error) {
 		}
 		c.W.Out = c.W.Out[:mark]
 	}
-	return command.ErrOOM
+	return errRoom
 }

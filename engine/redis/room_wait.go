@@ -13,6 +13,7 @@ import (
 
 // awaitsRoom suspends a request that may add more than fits, and reports whether it has. Nothing may be locked.
 func (c *client) awaitsRoom(cmd *command.Row) bool {
+	c.roomWait.NextRequest()
 	if cmd.Flags&command.DenyOOM == 0 && (cmd != c.e.table.Exec && cmd.Declares == nil || !c.mayChange(cmd, c.Args)) {
 		return false
 	}
@@ -21,15 +22,15 @@ func (c *client) awaitsRoom(cmd *command.Row) bool {
 		need += int64(c.multi.held)
 	}
 	if c.Tx.Fits(need + memwait.Margin) {
-		c.waitToBegin.End()
+		c.roomWait.Admit()
 		return false
 	}
-	return c.suspendForRoom(&c.waitToBegin, need)
+	return c.suspendForRoom(need)
 }
 
 // suspendForRoom has the current request fed again shortly, unless it has waited long enough.
-func (c *client) suspendForRoom(w *memwait.Wait, need int64) bool {
-	if c.conn == nil || !c.e.shared.RoomWait.Retry(w, need) {
+func (c *client) suspendForRoom(need int64) bool {
+	if c.conn == nil || !c.e.shared.RoomWait.Retry(&c.roomWait, need) {
 		return false
 	}
 	c.parked, c.route.Asked = true, false

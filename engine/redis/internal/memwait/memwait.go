@@ -43,25 +43,40 @@ func (g *Gate) On() bool { return g.limit.Int() > 0 && !g.store.Evicts() }
 func (g *Gate) Watch(conn *engine.Conn) { g.watcher.Store(conn) }
 
 // Wait is the state of one writer.
-type Wait struct{ began, last time.Time }
+type Wait struct {
+	began, last time.Time
+	admitted    bool // the last request seemed to fit, and has had no shortage since
+}
+
+// NextRequest is called before each attempt of a request. It ends the wait if the previous attempt had room.
+func (w *Wait) NextRequest() {
+	if w.admitted {
+		*w = Wait{}
+	}
+}
+
+// Admit notes that a write seems to fit. If it then turns out to need more, as COPY may, the same wait continues.
+func (w *Wait) Admit() { w.admitted = true }
+
+// extend notes a shortage, and returns how long the writer has waited.
+func (w *Wait) extend(now time.Time) time.Duration {
+	if now.Sub(w.last) > time.Second {
+		w.began = now
+	}
+	w.last, w.admitted = now, false
+	return now.Sub(w.began)
+}
 
 // Retry reports whether a write that lacks room for need bytes is to be attempted again after Interval. Once the time
-// is up, the writer's next writes fail at once, until it has had no shortage for a second.
+// is up, the writer's next writes fail at once, until one fits or it has had no shortage for a second.
 func (g *Gate) Retry(w *Wait, need int64) bool {
 	if !g.On() {
 		return false
 	}
 	now := time.Now()
-	if now.Sub(w.last) > time.Second {
-		w.began = now
-	}
-	w.last = now
 	g.notify(need, now.Sub(g.started))
-	return now.Sub(w.began) < time.Duration(g.limit.Int())*time.Millisecond
+	return w.extend(now) < time.Duration(g.limit.Int())*time.Millisecond
 }
-
-// End ends the wait of a writer whose write fits.
-func (w *Wait) End() { *w = Wait{} }
 
 func (g *Gate) notify(need int64, now time.Duration) {
 	for old := g.wanted.Load(); need > old && !g.wanted.CompareAndSwap(old, need); {
