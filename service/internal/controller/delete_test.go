@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/cachesrv/cachesrv/service/internal/datadir"
 	"github.com/cachesrv/cachesrv/service/internal/records"
@@ -30,7 +31,12 @@ func TestRemoveUndiscoveredServer(t *testing.T) {
 	}
 	defer p.Kill()
 	ctl := newController(s, &records.Cache{ID: "old"})
-	if m := (&member{id: "old-001", machine: s.Local, dir: s.NodeDir("old-001"), log: s.Log}); !ctl.remove(m) || p.Alive() || datadir.Exists(m.dir) {
-		t.Errorf("its server is there: %t, its directory: %t", p.Alive(), datadir.Exists(m.dir))
+	if m := (&member{id: "old-001", machine: s.Local, dir: s.NodeDir("old-001"), log: s.Log}); !ctl.remove(m) || datadir.Exists(m.dir) {
+		t.Errorf("the node was not removed; its directory exists: %t", datadir.Exists(m.dir))
+	}
+	select { // the removal has waited on a handle of its own, and this one may learn of the exit later
+	case <-p.Ended():
+	case <-time.After(time.Minute):
+		t.Error("its server is still running")
 	}
 }
