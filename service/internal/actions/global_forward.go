@@ -80,8 +80,12 @@ func (a primaryAction[In]) forward(ctx context.Context, s *state.State, g *recor
 
 func (a primaryAction[In]) serve(s *state.State) {
 	a.method.Handle(s.Peers, func(ctx context.Context, from string, in *primaryRequest[In]) (*primaryResponse, error) {
+		g := s.Globals().Rows[in.UID]
+		if g == nil || g.Member(from) == nil { // a former member learns of its removal from the exchange before its retry
+			return &primaryResponse{true, &global.Message{}}, nil
+		}
 		err := global.ErrStale
-		if g := s.Globals().Rows[in.UID]; g != nil && g.Leads() && g.Version == in.Version && g.Member(from) != nil && in.Input != nil {
+		if g.Leads() && g.Version == in.Version && in.Input != nil {
 			err = a.run(ctx, s, g, in.Input)
 		}
 		stale := errors.Is(err, global.ErrStale)

@@ -37,10 +37,10 @@ type joinRequest struct {
 }
 
 type joinResponse struct {
-	Document   records.GlobalDocument // with the new member
+	Document   records.GlobalDocument // with the new member; in a dry run, without the secret
 	Replaces   string
 	Port       int
-	Tokens     []string // of the primary group
+	Tokens     []string // of the primary group; not in a dry run
 	UserGroups bool     // the primary group has one
 }
 
@@ -128,6 +128,9 @@ func admitSecondary(s *state.State, region string, in *joinRequest, out *joinRes
 		out.Replaces = old.Token
 	}
 	duplicate := out.Replaces == in.Token
+	if in.Token == "" || !duplicate && g.MemberWith(in.Token) != nil {
+		return api.InvalidParameterValueException.New("A new member of global datastore %s needs a token of its own.", g.ID)
+	}
 	if !g.Leads() || c == nil || !in.DryRun && (in.UID != g.UID || !duplicate && in.Replaces != out.Replaces || slices.Contains(g.Removed, in.Token)) || out.Replaces == g.Self {
 		return changedMeanwhile(g.ID)
 	}
@@ -146,7 +149,9 @@ func admitSecondary(s *state.State, region string, in *joinRequest, out *joinRes
 		}
 	}
 	out.Document, out.Port, out.UserGroups = s.Globals().Rows[g.UID].GlobalDocument, c.Port, len(c.Users) > 0
-	if c.WantsToken() {
+	if in.DryRun { // it leaves no event, and its sender is not a member
+		out.Document.Secret = ""
+	} else if c.WantsToken() {
 		out.Tokens = c.Tokens
 	}
 	return nil

@@ -201,3 +201,37 @@ func TestEarlierReleasesRefuseTheRecords(t *testing.T) {
 		}
 	})
 }
+
+// TestPairedRegionIsNoMember: without joining, a region can neither change the document nor read its secret.
+func TestPairedRegionIsNoMember(t *testing.T) {
+	simulate(t, three, func(w *world) {
+		w.do(us, &api.CreateReplicationGroupInput{ReplicationGroupId: "shop", CacheNodeType: "cache.t4g.micro", TransitEncryptionEnabled: new(true), AuthToken: "the-primary's-token"},
+			func() bool { return true })
+		w.do(us, createRequest(), w.has(us, us))
+		g := w.service(us).GlobalNamed(datastore)
+		forced := &records.GlobalDatastore{GlobalDocument: g.GlobalDocument, Self: "other"}
+		forced.Secret, forced.Primary, forced.Version.Epoch = "", "other", 1
+		forced.Members = append(slices.Clone(g.Members), records.GlobalMember{Token: "other", Region: ap, Group: "shop"})
+		for _, call := range []struct {
+			method  string
+			request any
+			refused bool
+		}{
+			{"global.exchange", global.Message{Copy: forced}, false},
+			{"global.modify", map[string]any{"UID": g.UID, "Version": g.Version, "Input": map[string]any{"Request": resize("cache.t4g.small")}}, false},
+			{"global.join", map[string]any{"ID": datastore, "Group": "shop", "Token": "other", "Paired": three, "DryRun": true}, false},
+			{"global.join", map[string]any{"ID": datastore, "Group": "shop", "UID": g.UID, "Paired": three}, true},
+			{"global.join", map[string]any{"ID": datastore, "Group": "shop", "UID": g.UID, "Token": g.Self, "Paired": three}, true},
+		} {
+			request, err := json.Marshal(call.request)
+			w.check(err)
+			response, err := w.deliver(ap, us, call.method, request)
+			if (err != nil) != call.refused || strings.Contains(string(response), g.Secret) || strings.Contains(string(response), w.shop(us).Tokens[0]) {
+				w.t.Errorf("%s %s: %s, %v", call.method, request, response, err)
+			}
+			if now := w.service(us).GlobalNamed(datastore); now == nil || now.Version != g.Version {
+				w.t.Fatalf("%s has changed the document to %+v", call.method, now)
+			}
+		}
+	})
+}

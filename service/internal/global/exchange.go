@@ -6,6 +6,7 @@ package global
 
 import (
 	"context"
+	"crypto/subtle"
 	"errors"
 	"fmt"
 	"slices"
@@ -41,11 +42,17 @@ func serveExchange(s *state.State) {
 		if err := Receive(s, from, in); err != nil {
 			return nil, err
 		}
-		if in.Copy == nil {
+		if in.Copy == nil || !sameSecret(s.Globals().Rows[in.Copy.UID], in.Copy) {
 			return &Message{}, nil
 		}
 		return Compose(s, in.Copy.UID), nil
 	})
+}
+
+// sameSecret reports whether the sender of a copy has been admitted to the datastore. The list of members cannot decide
+// that, because a region that was cut off may have to learn of a failover from a member that has joined since.
+func sameSecret(own, theirs *records.GlobalDatastore) bool {
+	return own != nil && subtle.ConstantTimeCompare([]byte(own.Secret), []byte(theirs.Secret)) == 1
 }
 
 // Exchange sends this region's message to a member, and merges the response.
@@ -73,7 +80,7 @@ func Receive(s *state.State, from string, in *Message) error {
 		return fmt.Errorf("the document of global datastore %s from region %s is inconsistent", theirs.ID, from)
 	}
 	g := s.Globals().Rows[theirs.UID]
-	if g == nil || !g.Active() {
+	if !sameSecret(g, theirs) || !g.Active() {
 		return nil
 	}
 	if !theirs.Active() || theirs.Version != g.Version {
