@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/service/internal/global"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
@@ -75,6 +76,9 @@ func (ctl *controller) run(ctx context.Context) {
 	defer ctl.release()
 	if ctl.predecessorDone != nil {
 		<-ctl.predecessorDone
+	}
+	if c := ctl.record(); c != nil {
+		global.ConfirmPrimary(ctl.s, c)
 	}
 	for ctx.Err() == nil {
 		c := ctl.record()

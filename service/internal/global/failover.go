@@ -5,9 +5,12 @@
 package global
 
 import (
+	"context"
 	"slices"
+	"sync"
 	"time"
 
+	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
@@ -16,6 +19,8 @@ const (
 	catchUpLimit = 30 * time.Second // for the target to come close, while the primary still accepts writes
 	closeEnough  = time.Second      // the lag at which the primary is fenced
 	fenceLimit   = 4 * time.Second  // for the target to get the rest, while no region accepts writes
+
+	confirmLimit = 2 * time.Second // see ConfirmPrimary
 )
 
 // PlanFailover starts a planned failover in the primary region.
@@ -69,6 +74,29 @@ func ForceFailover(s *state.State, g *records.GlobalDatastore) error {
 		d.takeOver()
 		d.Eventf("Failover of global datastore %s was forced: %s is the primary, without the writes that it had not received from %s", d.ID, Name(d.Own()), Name(g.PrimaryMember()))
 	})
+}
+
+// ConfirmPrimary asks the other members whether a failover was forced while this service was down, so that the nodes of
+// c do not restart as writable. It gives up after confirmLimit: the primary must not depend on its secondaries.
+func ConfirmPrimary(s *state.State, c *records.Cache) {
+	g := s.GlobalOf(c)
+	if c.Membership == nil || g == nil || !g.Leads() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(s.Ctx, confirmLimit)
+	defer cancel()
+	var exchanges sync.WaitGroup
+	for _, m := range g.Secondaries() {
+		exchanges.Add(1)
+		engine.Go("exchange with "+m.Region, s.Log, func() {
+			defer exchanges.Done()
+			_ = Exchange(ctx, s, g.UID, m) // the coordinator keeps trying
+			if now := s.GlobalOf(c); now == nil || !now.Leads() {
+				cancel()
+			}
+		})
+	}
+	exchanges.Wait()
 }
 
 // takeOver starts a new epoch with this region as the primary.
