@@ -505,7 +505,7 @@ type ModifyGlobalReplicationGroupInput struct {
 	Engine                            string
 	EngineVersion                     string
 	CacheParameterGroupName           string
-	GlobalReplicationGroupDescription string
+	GlobalReplicationGroupDescription *string
 	AutomaticFailoverEnabled          *bool
 }
 

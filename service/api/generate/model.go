@@ -32,7 +32,8 @@ type operation struct {
 type reference struct {
 	Shape        string `json:"shape"`
 	LocationName string `json:"locationName"`
-	Always       bool   `json:"always"` // sent even if empty
+	Always       bool   `json:"always"`   // sent even if empty
+	Nullable     bool   `json:"nullable"` // a string for which empty differs from absent
 }
 
 type shape struct {

@@ -173,7 +173,7 @@ func (w *writer) fieldType(s *shape, field string) string {
 		optional = strings.HasSuffix(name, "Optional")
 	}
 	t := w.goType(name)
-	if optional && (t == "int" || t == "bool" || t == "float64") {
+	if s.Members.at[field].Nullable || optional && (t == "int" || t == "bool" || t == "float64") {
 		return "*" + t
 	}
 	return t

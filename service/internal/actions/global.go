@@ -53,7 +53,7 @@ func globalPrefix(region string) string {
 
 func createGlobalReplicationGroup(ctx context.Context, s *state.State, in *api.CreateGlobalReplicationGroupInput) (_ *api.CreateGlobalReplicationGroupOutput, err error) {
 	suffix, err := nameOf("GlobalReplicationGroupIdSuffix", in.GlobalReplicationGroupIdSuffix, 200)
-	if err != nil {
+	if err = cmp.Or(err, checkGlobalDescription(in.GlobalReplicationGroupDescription)); err != nil {
 		return nil, err
 	}
 	id := globalPrefix(s.Options.Region) + "-" + suffix
@@ -98,6 +98,17 @@ func createGlobalReplicationGroup(ctx context.Context, s *state.State, in *api.C
 		return nil, err
 	}
 	return &api.CreateGlobalReplicationGroupOutput{GlobalReplicationGroup: renderGlobal(s, g)}, nil
+}
+
+// maxGlobalDescription keeps the document, whose events quote descriptions, far below the size limit of a message
+// between regions. Above that limit, the regions could no longer exchange it.
+const maxGlobalDescription = 1024
+
+func checkGlobalDescription(text string) error {
+	if len(text) > maxGlobalDescription {
+		return api.InvalidParameterValueException.New("GlobalReplicationGroupDescription can have at most %d bytes, not %d.", maxGlobalDescription, len(text))
+	}
+	return nil
 }
 
 // checkFirstMember refuses a group that cannot become the primary of a new datastore.

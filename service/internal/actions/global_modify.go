@@ -29,7 +29,7 @@ var globalModification = primaryAction[globalChange]{"global.modify", changeGlob
 
 func modifyGlobalReplicationGroup(ctx context.Context, s *state.State, in *api.ModifyGlobalReplicationGroupInput) (*api.ModifyGlobalReplicationGroupOutput, error) {
 	g, err := findGlobal(s, in.GlobalReplicationGroupId)
-	if err = cmp.Or(err, requireImmediate(in.ApplyImmediately)); err != nil {
+	if err = cmp.Or(err, requireImmediate(in.ApplyImmediately), checkGlobalDescription(value(in.GlobalReplicationGroupDescription, ""))); err != nil {
 		return nil, err
 	}
 	change := &globalChange{Request: in}
@@ -60,16 +60,16 @@ func changeGlobal(ctx context.Context, s *state.State, g *records.GlobalDatastor
 			return err
 		}
 	}
-	return proposeSpec(ctx, s, g, spec, cmp.Or(in.GlobalReplicationGroupDescription, g.Description))
+	return proposeSpec(ctx, s, g, spec, value(in.GlobalReplicationGroupDescription, g.Description))
 }
 
-// setGlobalDescription needs no other region. An empty request is how Terraform removes the description.
+// setGlobalDescription needs no other region. An empty text removes the description.
 func setGlobalDescription(s *state.State, g *records.GlobalDatastore, in *api.ModifyGlobalReplicationGroupInput) error {
-	if in.GlobalReplicationGroupDescription == "" && g.Description == "" {
+	if in.GlobalReplicationGroupDescription == nil {
 		return nothingToModify()
 	}
 	return global.Edit(s, g, func(d global.Draft) {
-		d.Description = in.GlobalReplicationGroupDescription
+		d.Description = *in.GlobalReplicationGroupDescription
 		d.Eventf("The description of global datastore %s changed from %q to %q", d.ID, g.Description, d.Description)
 	})
 }

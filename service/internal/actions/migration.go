@@ -51,12 +51,19 @@ func sourceFor(s *state.State, group string, list []api.CustomerNodeEndpoint) (r
 	if c == nil {
 		return records.MigrationSource{}, state.GroupNotFound(group)
 	}
+	if err := checkMigrationTarget(s, c); err != nil {
+		return records.MigrationSource{}, err
+	}
 	from, bytes, err := sourceOf(list)
 	if err != nil {
 		return records.MigrationSource{}, err
 	}
 	s = s.Pin()
 	return from, checkMigration(s, c, bytes)
+}
+
+func checkMigrationTarget(s *state.State, c *records.Cache) error {
+	return checkIndependent(s, c, "a migration would replace its data in all regions")
 }
 
 func testMigration(_ context.Context, s *state.State, in *api.TestMigrationInput) (*api.TestMigrationOutput, error) {
@@ -79,7 +86,7 @@ func startMigration(_ context.Context, s *state.State, in *api.StartMigrationInp
 	s = s.Begin()
 	defer s.End(&err)
 	c, err := changeGroup(s, in.ReplicationGroupId, func(c *records.Cache) error {
-		if err := checkIndependent(s, c, "a migration would replace its data in all regions"); err != nil {
+		if err := checkMigrationTarget(s, c); err != nil {
 			return err
 		}
 		switch {

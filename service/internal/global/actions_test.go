@@ -6,12 +6,15 @@ package global_test
 
 import (
 	"encoding/json"
+	"net/url"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/cachesrv/cachesrv/service/api"
+	"github.com/cachesrv/cachesrv/service/api/autoscaling"
+	"github.com/cachesrv/cachesrv/service/internal/actions"
 	"github.com/cachesrv/cachesrv/service/internal/global"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
@@ -75,6 +78,8 @@ func TestRefusals(t *testing.T) {
 			w.refused(at, &api.ModifyReplicationGroupShardConfigurationInput{ReplicationGroupId: "shop", NodeGroupCount: 3, ApplyImmediately: true}, "is a member")
 			w.refused(at, &api.ModifyReplicationGroupInput{ReplicationGroupId: "shop", CacheNodeType: "cache.t4g.small", Engine: "valkey"}, "CacheNodeType, Engine cannot")
 			w.refused(at, &api.ModifyReplicationGroupInput{ReplicationGroupId: "shop", TransitEncryptionEnabled: new(true), TransitEncryptionMode: "preferred"}, "must agree")
+			w.refused(at, &api.StartMigrationInput{ReplicationGroupId: "shop", CustomerNodeEndpointList: make([]api.CustomerNodeEndpoint, 2)}, "would replace its data")
+			w.refused(at, &api.TestMigrationInput{ReplicationGroupId: "shop", CustomerNodeEndpointList: make([]api.CustomerNodeEndpoint, 2)}, "would replace its data")
 			w.refused(at, deleteRequest(true), "InvalidGlobalReplicationGroupState")
 			w.refused(at, disassociate(us), "is the primary")
 			w.refused(at, disassociate(ap), "is not associated with Global Replication Group")
@@ -231,6 +236,50 @@ func TestPairedRegionIsNoMember(t *testing.T) {
 			}
 			if now := w.service(us).GlobalNamed(datastore); now == nil || now.Version != g.Version {
 				w.t.Fatalf("%s has changed the document to %+v", call.method, now)
+			}
+		}
+	})
+}
+
+func TestShardsOfMembersAreNotScaled(t *testing.T) {
+	simulate(t, two, func(w *world) {
+		const resource, shards = "replication-group/shop", "elasticache:replication-group:NodeGroups"
+		scaling := func(at, action string, in any) error {
+			server := api.NewServer(nil, api.Options{}).Add(autoscaling.Model, actions.AutoScaling(w.service(at)))
+			_, err := server.Call(w.t.Context(), autoscaling.Model.Version, action, in)
+			return err
+		}
+		target := &autoscaling.RegisterScalableTargetInput{ServiceNamespace: "elasticache", ResourceId: resource, ScalableDimension: shards, MinCapacity: new(2), MaxCapacity: new(3)}
+		w.createGroup(2)
+		w.check(scaling(us, "RegisterScalableTarget", target))
+		w.refused(us, createRequest(), "deregister the scalable target")
+		w.check(scaling(us, "DeregisterScalableTarget", &autoscaling.DeregisterScalableTargetInput{ServiceNamespace: "elasticache", ResourceId: resource, ScalableDimension: shards}))
+		w.associate()
+		for _, at := range two {
+			if err := scaling(at, "RegisterScalableTarget", target); err == nil || !strings.Contains(err.Error(), "cannot be scaled automatically") {
+				w.t.Errorf("at %s: %v", at, err)
+			}
+		}
+	})
+}
+
+func TestDescription(t *testing.T) {
+	simulate(t, two, func(w *world) {
+		long, create := strings.Repeat("x", 1025), createRequest()
+		create.GlobalReplicationGroupDescription = long
+		w.refused(us, create, "at most 1024 bytes")
+		w.build(1)
+		for _, step := range []struct {
+			given         []string
+			refusal, want string
+		}{{given: []string{"carts"}, want: "carts"}, {refusal: "No modifications", want: "carts"}, {given: []string{long}, refusal: "at most 1024 bytes", want: "carts"}, {given: []string{""}}} {
+			form := url.Values{"GlobalReplicationGroupId": {datastore}, "ApplyImmediately": {"true"}}
+			if step.given != nil {
+				form["GlobalReplicationGroupDescription"] = step.given
+			}
+			_, err := api.NewServer(actions.ElastiCache(w.service(eu)), api.Options{}).Do(w.t.Context(), "", "ModifyGlobalReplicationGroup", form)
+			if got := w.service(us).GlobalNamed(datastore).Description; got != step.want || (err == nil) != (step.refusal == "") || err != nil && !strings.Contains(err.Error(), step.refusal) {
+				w.t.Errorf("%.20q: the description is %q, and the error %v", step.given, got, err)
 			}
 		}
 	})
