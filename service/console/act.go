@@ -77,7 +77,15 @@ func (v *visit) perform(version, action string, members url.Values) error {
 }
 
 // translations convert fields that are not members of an action. Each ignores the forms that lack its fields.
-var translations = []func(url.Values){unfold, emptyList, removeNodes, timeInUTC, portRange, nameIAMUser, serverlessMembers}
+var translations = []func(url.Values){unfold, emptyList, removeNodes, timeInUTC, portRange, nameIAMUser, serverlessMembers, emptyDescription}
+
+// emptyDescription sends the description of a global datastore even if it is empty, so that it can be removed.
+func emptyDescription(form url.Values) {
+	const name = "GlobalReplicationGroupDescription"
+	if form.Get("Action") == "ModifyGlobalReplicationGroup" && !form.Has(name) {
+		form.Set(name, "")
+	}
+}
 
 // emptyList sends the list that _list names even if none of its checkboxes is checked, so that it can be cleared.
 func emptyList(form url.Values) {
