@@ -7,6 +7,7 @@ package global_test
 import (
 	"encoding/json"
 	"net/url"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -33,8 +34,9 @@ func TestDescribe(t *testing.T) {
 		w.await("association", w.converged)
 		for _, at := range three { // the last is not a member
 			g := w.describe(at)
-			want := api.GlobalReplicationGroupMember{ReplicationGroupId: "shop", ReplicationGroupRegion: eu, Role: "SECONDARY", AutomaticFailover: "enabled", Status: "associated"}
-			if g.Status != "available" || g.ARN != "arn:aws:elasticache::000000000000:globalreplicationgroup:ldgnf-shop" || len(g.Members) != 2 || g.Members[1] != want ||
+			want := api.GlobalReplicationGroupMember{ReplicationGroupId: "shop", ReplicationGroupRegion: eu, Role: "SECONDARY", AutomaticFailover: "enabled", Status: "associated",
+				LinkStatus: "up", ReplicationLagSeconds: new(0.0)}
+			if g.Status != "available" || g.ARN != "arn:aws:elasticache::000000000000:globalreplicationgroup:ldgnf-shop" || len(g.Members) != 2 || !reflect.DeepEqual(g.Members[1], want) ||
 				g.GlobalNodeGroups[1] != (api.GlobalNodeGroup{GlobalNodeGroupId: "ldgnf-shop-0002", Slots: "8192-16383"}) {
 				w.t.Errorf("at %s: %+v", at, g)
 			}
