@@ -5,10 +5,13 @@
 package gateway_test
 
 import (
+	"crypto/tls"
 	"fmt"
 	"net"
 	"strings"
 	"testing"
+
+	"github.com/redis/go-redis/v9"
 
 	"github.com/cachesrv/cachesrv/e2e/harness"
 	"github.com/cachesrv/cachesrv/service/internal/gateway"
@@ -252,5 +255,26 @@ func TestECPUs(t *testing.T) {
 	c.talk(`GET n => 1`)
 	if n := cache.Stats().Throttled; n != 2 {
 		t.Errorf("%d requests were throttled", n)
+	}
+}
+
+func TestGoRedis(t *testing.T) {
+	cache := gatewaytest.Start(t, gateway.Redis())
+	secure, ctx := &tls.Config{RootCAs: cache.CA.Pool()}, t.Context()
+	for _, cluster := range []bool{false, true} {
+		c := redis.NewUniversalClient(&redis.UniversalOptions{Addrs: []string{cache.Settings.Endpoint}, IsClusterMode: cluster, ReadOnly: cluster, TLSConfig: secure,
+			MaxRetries: -1, DialTimeout: gatewaytest.Patience, ReadTimeout: gatewaytest.Patience})
+		t.Cleanup(func() { c.Close() })
+		key := fmt.Sprint("cluster-", cluster)
+		err := c.Watch(ctx, func(tx *redis.Tx) error {
+			_, err := tx.TxPipelined(ctx, func(p redis.Pipeliner) error { return p.Set(ctx, key, "v", 0).Err() })
+			return err
+		}, key)
+		if got := c.Get(ctx, key).Val(); err != nil || got != "v" {
+			t.Errorf("%s: %q, %v", key, got, err)
+		}
+		if shards, err := c.ClusterShards(ctx).Result(); err != nil || len(shards) != 1 || len(shards[0].Nodes) != 2 {
+			t.Errorf("%s: %v, %v", key, shards, err)
+		}
 	}
 }
