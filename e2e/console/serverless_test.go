@@ -34,6 +34,7 @@ func (s *service) serverless() {
 	tab("carts", "backups")
 	s.send("Back up", "Backup started", "ServerlessCacheSnapshotName=evening")
 	s.await("backups", "Restore")
+	s.await("serverless?id=carts&tab=events", "Snapshot succeeded")
 	tab("carts", "events")
 	s.sees("Snapshot succeeded")
 	s.open(s.at + "backups")

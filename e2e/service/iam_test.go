@@ -4,6 +4,7 @@ package service
 
 import (
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -22,7 +23,8 @@ import (
 
 func (s *service) writeKeys(content string) {
 	s.Helper()
-	if err := os.WriteFile(filepath.Join(s.dir, "access-keys"), []byte(content), 0o600); err != nil {
+	path := filepath.Join(s.dir, "access-keys") // replaced in one step, because an empty file revokes all keys
+	if err := errors.Join(os.WriteFile(path+".new", []byte(content), 0o600), os.Rename(path+".new", path)); err != nil {
 		s.Fatal(err)
 	}
 }
