@@ -28,8 +28,8 @@ resource "aws_elasticache_user_group" "staff" {
 
 resource "aws_elasticache_serverless_cache" "shop" {
   name                     = "shop"
-  engine                   = var.more ? "valkey" : "redis"
-  major_engine_version     = var.more ? "8" : "7"
+  engine                   = "valkey"
+  major_engine_version     = "8" # the provider replaces the cache if this changes
   description              = var.more ? "sessions and carts" : "sessions"
   daily_snapshot_time      = var.more ? "10:30" : "09:00"
   snapshot_retention_limit = var.more ? 2 : 1

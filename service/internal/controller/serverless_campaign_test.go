@@ -7,5 +7,5 @@ package controller
 import "testing"
 
 func TestServerlessLifecycleWithEachCrash(t *testing.T) {
-	withRestarts(t, (*world).serverlessLifecycle, "Serverless cache shop created", "Serverless cache shop is scaling from 1 to 3 shards", "Serverless cache shop deleted")
+	withRestarts(t, (*world).serverlessLifecycle, "Serverless cache shop created", "Serverless cache shop is preparing for more shards", "Serverless cache shop deleted")
 }
