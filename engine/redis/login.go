@@ -236,6 +236,7 @@ func cmdCACHESRVASSUME(c *client) error {
 		c.close("invalid credential") // pipelined requests must not run with the gateway's permissions
 		return errWrongPass
 	}
+	c.gateway.Assumed = true
 	c.OK()
 	return nil
 }

@@ -21,6 +21,7 @@ func (c *client) permit(cmd *command.Row) error {
 
 // permitAs is permit for a user with limits.
 func (c *client) permitAs(u *acl.User, cmd *command.Row) error {
+	cmd = c.gateway.CheckedAs(c.e.table, cmd)
 	reason, arg := c.judge(u, cmd)
 	if reason == acl.Allowed {
 		return nil

@@ -12,3 +12,14 @@ func (g *Gateway) SetTimes(probe, hold, quiet time.Duration) {
 	defer g.mu.Unlock()
 	g.probeTimeout, g.holdLimit, g.quietTime = probe, hold, quiet
 }
+
+// ExpireLogins makes the time limits of all logins end now. No client may be changing its login.
+func (g *Gateway) ExpireLogins() {
+	g.eachClient(func(c *Client) {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if timer := c.hooks.(*redisSession).login.timer; timer != nil {
+			timer.Reset(0)
+		}
+	})
+}

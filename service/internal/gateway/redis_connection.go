@@ -30,32 +30,37 @@ const (
 // login is a client's identity. The gateway has no list of users: a node verifies the password, and returns a
 // credential with which links to any node assume the identity.
 type login struct {
-	user, credential string // "" until the client has authenticated, or is known not to need to
-	required         bool   // the default user needs a password
-	expires          time.Time
+	user, credential string    // "" until the client has authenticated, or is known not to need to
+	required         bool      // the default user needs a password
+	due              time.Time // when it must have authenticated; zero once it has
 	timer            *time.Timer
 }
 
-// expireLoginAfter has checkLogin called after a while; 0 means never.
+// expireLoginAfter sets the time limit of the client's login, or for logging in if it has not; 0 means none.
 func (s *redisSession) expireLoginAfter(d time.Duration) {
 	if s.login.timer != nil {
 		s.login.timer.Stop()
 	}
-	if s.login.expires, s.login.timer = (time.Time{}), nil; d > 0 {
-		s.login.expires = time.Now().Add(d)
-		s.login.timer = s.c.g.after(d, s.c.wake)
+	s.login.due, s.login.timer = time.Time{}, nil
+	switch c := s.c; {
+	case d <= 0:
+	case s.login.user == "":
+		s.login.due, s.login.timer = time.Now().Add(d), c.g.after(d, c.wake)
+	default:
+		s.login.timer = c.g.after(d, func() {
+			c.g.meter.iamExpirations.Add(1)
+			c.interrupt() // a wake alone does not reach a client that always has a blocking command pending
+			c.wake()
+		})
 	}
 }
 
+// checkLogin returns an error if the client had to log in by now.
 func (s *redisSession) checkLogin() error {
-	switch {
-	case s.login.expires.IsZero() || time.Now().Before(s.login.expires):
+	if s.login.due.IsZero() || time.Now().Before(s.login.due) {
 		return nil
-	case s.login.user == "":
-		return s.authenticated()
 	}
-	s.c.g.meter.iamExpirations.Add(1)
-	return errors.New("the IAM authentication has expired")
+	return s.authenticated()
 }
 
 // authenticated returns nil if the client has logged in, or can be the default user without a password.
@@ -232,8 +237,10 @@ func cmdRESET(s *redisSession, _ [][]byte) error {
 	s.reconnect()
 	s.c.writeDeferred()
 	s.v3, s.name, s.readOnly = false, "", s.c.reader
-	s.login.user, s.login.credential, s.login.required = "", "", false
-	s.expireLoginAfter(loginTimeout)
+	if s.login.user != "" { // otherwise RESET would extend the time for logging in
+		s.login.user, s.login.credential, s.login.required = "", "", false
+		s.expireLoginAfter(loginTimeout)
+	}
 	s.chooseReadSource()
 	return s.answer(resp.AppendStatus(nil, "RESET"))
 }

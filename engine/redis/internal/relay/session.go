@@ -13,8 +13,9 @@ import (
 
 // Session is part of a client. The zero value is that of an ordinary connection.
 type Session struct {
-	On     bool // the peer is a gateway
-	Halted bool
+	On      bool // the peer is a gateway
+	Halted  bool
+	Assumed bool // it has used CACHESRV ASSUME; unlike On, no restricted user can set this
 }
 
 // ErrStopping refuses the requests of a gateway while the server shuts down. They would otherwise wait until the
@@ -66,4 +67,13 @@ func CheckScript(cmd *command.Row, args [][]byte, declared []core.Key) error {
 		return command.Errorf("ERR '%s' is not supported in the scripts of a serverless cache", cmd.Full)
 	}
 	return nil
+}
+
+// CheckedAs returns the row whose permission a request needs. A gateway sends a client's SCAN as CLUSTERSCAN once the
+// cache is in cluster mode, which must not change who may use it.
+func (s *Session) CheckedAs(t *command.Table, cmd *command.Row) *command.Row {
+	if s.On && s.Assumed && cmd.Full == "clusterscan" {
+		return t.Original("scan")
+	}
+	return cmd
 }
