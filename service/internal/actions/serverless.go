@@ -229,6 +229,9 @@ func deleteServerlessCache(_ context.Context, s *state.State, in *api.DeleteServ
 		if c.Status == records.StatusDeleting {
 			return api.InvalidServerlessCacheStateFault.New("Serverless cache %s is already being deleted.", c.ID)
 		}
+		if err := checkNoWaitingSnapshot(s, c); err != nil {
+			return err
+		}
 		if in.FinalSnapshotName != "" {
 			if err := requestFinalSnapshot(s, c, in.FinalSnapshotName); err != nil {
 				return err

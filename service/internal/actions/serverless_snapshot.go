@@ -102,6 +102,17 @@ func createServerlessCacheSnapshot(_ context.Context, s *state.State, in *api.Cr
 	return &api.CreateServerlessCacheSnapshotOutput{ServerlessCacheSnapshot: renderServerlessSnapshot(s, r)}, nil
 }
 
+// checkNoWaitingSnapshot rejects a deletion while a manual snapshot waits for the cache to finish scaling. The snapshot
+// would fail, and the data would be gone.
+func checkNoWaitingSnapshot(s *state.State, c *records.Cache) error {
+	for _, r := range s.Snapshots().All() {
+		if r.Status == records.StatusCreating && r.Source == records.SourceManual && r.CopyOf == "" && records.KeyOf(r.Of) == records.KeyOf(c) && r.Of.Scaling() {
+			return api.InvalidServerlessCacheStateFault.New("Snapshot %s is waiting until serverless cache %s has finished scaling. Try again later.", r.APIName(), c.ID)
+		}
+	}
+	return nil
+}
+
 // requestFinalSnapshot records the snapshot that the controller is to create before it deletes c.
 func requestFinalSnapshot(s *state.State, c *records.Cache, name string) (err error) {
 	r := &records.Snapshot{Source: records.SourceManual, Final: true, Of: c}

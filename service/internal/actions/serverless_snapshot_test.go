@@ -104,6 +104,9 @@ func TestSnapshotsOfAScalingCache(t *testing.T) {
 	if _, err := deleteServerlessCacheSnapshot(t.Context(), s, &api.DeleteServerlessCacheSnapshotInput{ServerlessCacheSnapshotName: "s0"}); !strings.Contains(fmt.Sprint(err), "InvalidServerlessCacheSnapshotState") {
 		t.Errorf("deleting a pending snapshot: %v", err)
 	}
+	if _, err := deleteServerlessCache(t.Context(), s, &api.DeleteServerlessCacheInput{ServerlessCacheName: "shop"}); !strings.Contains(fmt.Sprint(err), "Snapshot s0 is waiting") {
+		t.Errorf("deleting the cache of a pending snapshot: %v", err)
+	}
 }
 
 func TestRestoresThatAreRefused(t *testing.T) {
