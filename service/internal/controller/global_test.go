@@ -15,6 +15,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/cachesrv/cachesrv/core/racing"
 	"github.com/cachesrv/cachesrv/service/api"
 	"github.com/cachesrv/cachesrv/service/internal/datadir"
 	"github.com/cachesrv/cachesrv/service/internal/records"
@@ -145,8 +146,16 @@ func (w *world) changeRoles(failOver func()) {
 	})
 }
 
+// roleStride samples the crash points under the race detector, where a sample suffices to find data races.
+func roleStride() int {
+	if racing.On {
+		return 10
+	}
+	return 1
+}
+
 func TestMemberRoles(t *testing.T) {
-	withRestarts(t, func(w *world) {
+	withRestartsEvery(t, roleStride(), func(w *world) {
 		w.setup(func() { w.createShop() })
 		w.changeRoles(func() {
 			w.locked(func() { w.servers[w.shop().Shards[0].Primary].Kill() })
@@ -171,7 +180,7 @@ func (w *world) createCluster() {
 }
 
 func TestMemberRolesInClusterMode(t *testing.T) {
-	withRestarts(t, func(w *world) {
+	withRestartsEvery(t, roleStride(), func(w *world) {
 		w.setup(w.createCluster)
 		w.changeRoles(func() {
 			w.locked(func() {

@@ -48,6 +48,11 @@ func (w *world) lifecycle() {
 
 // withRestarts runs a scenario without a crash, and then once per step with a crash of the service after that step.
 func withRestarts(t *testing.T, scenario func(w *world), wantEvents ...string) {
+	withRestartsEvery(t, 1, scenario, wantEvents...)
+}
+
+// withRestartsEvery is withRestarts for one step in every stride.
+func withRestartsEvery(t *testing.T, stride int, scenario func(w *world), wantEvents ...string) {
 	steps := 0
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -59,7 +64,7 @@ func withRestarts(t *testing.T, scenario func(w *world), wantEvents ...string) {
 			}
 		}
 	})
-	for step := 1; step <= steps; step++ {
+	for step := (stride + 1) / 2; step <= steps; step += stride {
 		t.Run(strconv.Itoa(step), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newWorld(t)
