@@ -44,11 +44,14 @@ func TestSecondaryRegion(t *testing.T) {
 	westA, westB := region(t, secondary...)
 	awaitReply(t, eastA, "OK", "SET", key, "first")
 	awaitReply(t, westA, "READONLY", "SET", key, "v")
+	awaitReply(t, westA, "READONLY", "EVAL", "#!lua\nreturn 1", 1, key)
 
 	// The secondary has no links yet, so the source must keep the keys, and send them in its full sync.
 	tell(t, eastA, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 8192, 16383, "NODE", tell(t, eastB, "CLUSTER", "MYID"))
 	awaitReply(t, eastB, "OK", "SET", key, "second")
 	eastA.AwaitInfo(t, "global_foreign_keys", "1")
+	awaitReply(t, eastA, "0", "DBSIZE") // the key is hidden, so its removal is pending
+	awaitReply(t, eastA, "a secondary region may serve", "CLUSTER", "SETSLOT", slot, "IMPORTING", tell(t, eastB, "CLUSTER", "MYID"))
 	followRegion(t, westA, eastA)
 	westA.AwaitInfo(t, "global_link_status", "up")
 	awaitReply(t, eastA, "OK", "SET", "{b}k", "later")

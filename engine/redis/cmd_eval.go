@@ -123,7 +123,7 @@ func (c *client) mayRun(flags script.Flags, declared bool) (oom bool, err error)
 	}
 	if alert := c.e.alert.Load(); alert&command.AlertReplica != 0 {
 		err := c.e.repl.Replica.RefuseScript(flags, writes && declared)
-		if errors.Is(err, replication.ErrReadOnly) && c.e.cluster.On && len(c.Keys) > 0 {
+		if errors.Is(err, replication.ErrReadOnly) && c.e.cluster.On && len(c.Keys) > 0 && !c.e.repl.Replica.IsHead() { // a head would redirect to itself
 			slot := c.Keys[0].Slot()
 			if to := c.e.cluster.Routes.Load().ShardOf(slot); to != nil {
 				err = c.Routing().Redirect("MOVED", slot, to)

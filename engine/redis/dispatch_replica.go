@@ -94,7 +94,7 @@ func (c *client) refuseOnReplica(cmd *command.Row) error {
 		}
 	}
 	switch {
-	case f.ReadOnly.Bool() && c.has(cmd, command.Write):
+	case f.RefusesWrites() && c.has(cmd, command.Write):
 		if c.e.cluster.Standalone.Load() {
 			if to := c.e.cluster.RedirectWrite(c.Routing(), cmd); to != nil {
 				return to

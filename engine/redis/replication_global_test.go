@@ -99,6 +99,25 @@ func TestSecondaryIsAReadOnlyPrimaryAndNoReplica(t *testing.T) {
 	west.c.want("+OK\r\n", "set", "k", "independent")
 }
 
+func TestReadOnlyRegionIgnoresSettingsAboutWrites(t *testing.T) {
+	east, west := twoRegions(t)
+	west.setting("replica-read-only", "no")
+	west.setting("min-replicas-to-write", "1")
+	east.c.want("+OK\r\n", "set", "k", "new")
+	west.awaitUpstream(east)
+	east.setting("replica-read-only", "no")
+	east.become("fenced", 1, nil)
+	for _, n := range []*replNode{east, west} {
+		n.c.want(readOnlyReply, "set", "k", "local")
+		for _, script := range []string{"", "#!lua\n"} {
+			if got := n.c.do("eval", script+"return redis.call('del', 'k')", "0"); !strings.HasPrefix(got, "-READONLY") {
+				t.Errorf("a script that begins with %q returns %q", script, got)
+			}
+		}
+		n.c.want(bulk("new"), "get", "k")
+	}
+}
+
 // A replica that syncs from a head must continue in the database that the upstream has selected.
 func TestReplicaOfAHeadKeepsTheStreamsDatabase(t *testing.T) {
 	east, west := twoRegions(t)
@@ -245,7 +264,9 @@ func TestLagOfASecondary(t *testing.T) {
 
 func TestReplconfGlobalRejectsBadInput(t *testing.T) {
 	east := newMember(t, "east", "primary")
-	for _, text := range []string{"", "{}", "[1]", `{"Region":"` + strings.Repeat("x", 100) + `"}`} {
+	for _, text := range []string{"", "{}", "[1]", `{"Region":"` + strings.Repeat("x", 100) + `"}`,
+		`{"Region":"west","Slots":[{"Last":16383},{"Last":16383}]}`, `{"Region":"west","Slots":[{"Last":16384}]}`,
+		`{"Region":"west","ID":"` + strings.Repeat("x", 256<<10) + `"}`} {
 		east.c.want("-ERR invalid argument of REPLCONF GLOBAL\r\n", "replconf", "global", text)
 	}
 }

@@ -166,7 +166,7 @@ func (r *runner) admit(cmd *command.Row) error {
 	}
 	if cmd.Flags&command.Write != 0 && !r.written.Load() {
 		switch alert := r.e.alert.Load(); {
-		case alert&command.AlertReplica != 0 && r.e.repl.Replica.ReadOnly.Bool():
+		case alert&command.AlertReplica != 0 && r.e.repl.Replica.RefusesWrites():
 			return replication.ErrReadOnly
 		case alert&command.AlertUnlogged != 0:
 			return r.e.unlogged()

@@ -140,21 +140,26 @@ func (m *Migrations) Removes(slot int) bool {
 }
 
 // Vacate waits until a slot's obsolete keys are removed, because keys imported one by one would be removed with them.
-// The calling client's event loop is blocked meanwhile, so this slot takes priority.
-func (m *Migrations) Vacate(slot int) error {
+// The calling client's event loop is blocked meanwhile, so this slot takes priority, and one that is held for another
+// region is refused: that region may be down, or its probes may need the same event loop.
+func (m *Migrations) Vacate(slot int) (err error) {
 	m.Await(slot)
 	defer m.Await(NoSlot)
-	return m.until(nil, func() bool {
+	over := m.until(nil, func() bool {
 		m.Mu.Lock()
 		defer m.Mu.Unlock()
 		if m.obsolete.Has(slot) && (slot == m.Current || m.node.store.InSlot(slot) > 0) {
-			return false
+			if held := m.node.repl.Global.HeldSlots(); held.Has(slot) {
+				err = fmt.Errorf("slot %d still has keys that a secondary region may serve: retry when that region has moved the slot", slot)
+			}
+			return err != nil
 		}
 		var one core.Slots
 		one.Add(slot, slot)
 		m.keepLocked(&one)
 		return true
 	})
+	return cmp.Or(over, err)
 }
 
 func (m *Migrations) Await(slot int) {

@@ -55,7 +55,7 @@ func (g *Global) checkUpstream(epoch int64) error {
 // REPLCONF GLOBAL request
 func (c Request) serveRegion(text []byte) error {
 	var q regionRequest
-	if err := json.Unmarshal(text, &q); err != nil || q.Region == "" || len(q.Region) > maxRegionLength {
+	if len(text) > maxRegionRequest || json.Unmarshal(text, &q) != nil || !q.valid() {
 		return command.ReplyError("ERR invalid argument of REPLCONF GLOBAL")
 	}
 	g := &c.mgr.Global
@@ -85,7 +85,22 @@ func (c Request) serveRegion(text []byte) error {
 	return nil
 }
 
-const maxRegionLength = 64
+const (
+	maxRegionLength  = 64
+	maxRegionRequest = 256 << 10 // enough for a shard with every other slot
+)
+
+// valid checks a request. Overlapping ranges could keep the event loop busy.
+func (q *regionRequest) valid() bool {
+	next := 0
+	for _, r := range q.Slots {
+		if r.First < next || r.Last < r.First || r.Last >= core.SlotCount {
+			return false
+		}
+		next = r.Last + 1
+	}
+	return q.Region != "" && len(q.Region) <= maxRegionLength
+}
 
 // exchangeSlots records which slots this shard serves in a secondary region, and returns those that it serves here.
 // The secondary may take these at any time until its next probe, so they are recorded too.

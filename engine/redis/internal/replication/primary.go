@@ -312,12 +312,13 @@ func (r *Primary) countGood() {
 	r.good.Store(good) // last, so that the alert is up to date for any reader of the new count
 }
 
-// TooFew reports whether writes are refused for lack of good replicas. A replica leaves that check to its primary.
+// TooFew reports whether writes are refused for lack of good replicas. A replica or a head leaves that check to the
+// writable primary.
 func (r *Primary) TooFew(alert uint32) bool {
 	if alert&command.AlertFewReplicas == 0 {
 		return false
 	}
-	if _, _, follows := r.mgr.Replica.PrimaryAddr(); follows {
+	if _, _, follows := r.mgr.Replica.PrimaryAddr(); follows || r.mgr.Replica.IsHead() {
 		return false
 	}
 	r.countGood() // a replica may have just come online

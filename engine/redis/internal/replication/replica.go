@@ -24,7 +24,7 @@ import (
 // neither expired nor evicted locally; expired keys are hidden from readers.
 type Replica struct {
 	mgr        *Manager
-	ReadOnly   *config.Value
+	readOnly   *config.Value
 	serveStale *config.Value
 	inSync     atomic.Bool
 	Following  atomic.Bool
@@ -51,7 +51,7 @@ type Replica struct {
 }
 
 func newReplica(mgr *Manager) *Replica {
-	f := &Replica{mgr: mgr, ReadOnly: mgr.settings.Value("replica-read-only"), serveStale: mgr.settings.Value("replica-serve-stale-data")}
+	f := &Replica{mgr: mgr, readOnly: mgr.settings.Value("replica-read-only"), serveStale: mgr.settings.Value("replica-serve-stale-data")}
 	return f
 }
 
@@ -259,11 +259,17 @@ func (f *Replica) Stale() bool {
 	return !f.inSync.Load() && !f.serveStale.Bool() && (!f.head.Load() || f.mgr.Global.config.Load().role != roleFenced)
 }
 
+// RefusesWrites reports whether a replica rejects the writes of clients. A read-only region ignores replica-read-only:
+// its head reports the role of a primary, so clients could not tell that their writes stay local.
+func (f *Replica) RefusesWrites() bool {
+	return f.readOnly.Bool() || f.head.Load() || f.mgr.Global.ReadOnly()
+}
+
 // RefuseScript returns the error, if any, with which a replica rejects a script that declares flags. writes is set if
 // the flags allow writes.
 func (f *Replica) RefuseScript(flags script.Flags, writes bool) error {
 	switch {
-	case writes && f.ReadOnly.Bool():
+	case writes && f.RefusesWrites():
 		return ErrReadOnly
 	case f.Stale() && flags&script.AllowStale == 0:
 		return ErrMasterDown
