@@ -11,6 +11,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/service/internal/machine"
 	"github.com/cachesrv/cachesrv/service/internal/records"
+	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
 // leave removes a node from the cluster. known is the flag that names another node. A primary whose shard remains fails
@@ -22,12 +23,9 @@ func (ctl *controller) leave(c *records.Cache, sh *records.Shard, n *records.Nod
 		}
 		return
 	}
-	left := func(c *records.Cache) {
-		c.RetiredAddresses = append(c.RetiredAddresses, records.RetiredAddress{Address: n.Address, Until: time.Now().Add(retiredAddressTTL).UTC()})
-		c.RemoveNode(n.ID)
-	}
+	ctl.members[n.ID].keepData = mayHaveUniqueData(c, sh)
 	if !ctl.belongs(c, n) {
-		ctl.change(left)
+		ctl.recordDeparture(c, sh, n)
 		return
 	}
 	if ctl.members[n.ID].hostLost {
@@ -47,8 +45,24 @@ func (ctl *controller) leave(c *records.Cache, sh *records.Shard, n *records.Nod
 			ctl.failed("cannot remove a node from the cluster", n.ID, err)
 			return
 		}
-		ctl.change(left)
+		ctl.recordDeparture(c, sh, n)
 	}, "remove", known, c.HostPort(n.Address))
+}
+
+// recordDeparture removes a node that has left the cluster from the record.
+func (ctl *controller) recordDeparture(c *records.Cache, sh *records.Shard, n *records.Node) {
+	ctl.update(func(s *state.State, _ *records.Cache) error {
+		_, err := s.ChangeCacheAt(ctl.key, func(c *records.Cache) error {
+			c.RetiredAddresses = append(c.RetiredAddresses, records.RetiredAddress{Address: n.Address, Until: time.Now().Add(retiredAddressTTL).UTC()})
+			c.RemoveNode(n.ID)
+			return nil
+		})
+		if err == nil && mayHaveUniqueData(c, sh) {
+			s.Event(c, "Node group %s is being removed, and may have writes that region %s lacks. The files of %s are moved to lost/ in the service's directory%s",
+				sh.ID, c.Membership.Upstream, n.ID, onHost(s, n.Host))
+		}
+		return err
+	})
 }
 
 // canSpare reports whether the nodes that are up form a quorum without n. While a host is lost, the node that left last

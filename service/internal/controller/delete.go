@@ -24,10 +24,24 @@ func (ctl *controller) removeDeparted(c *records.Cache) {
 			m.hostLost = true
 			m.detach()
 		}
-		if (m.hostLost || !ctl.s.HostLate(m.host)) && ctl.remove(m) {
+		if (m.hostLost || !ctl.s.HostLate(m.host)) && ctl.quarantine(m) && ctl.remove(m) {
 			delete(ctl.members, id)
 		}
 	}
+}
+
+// quarantine moves the files that must be kept to lost/, and reports whether the node may be removed. On a lost host, or
+// after a crash of the service, they are quarantined as those of an orphan.
+func (ctl *controller) quarantine(m *member) bool {
+	if !m.keepData || m.hostLost {
+		return true
+	}
+	if err := m.machine.Quarantine(m.id); err != nil {
+		ctl.failed("cannot move the node's directory to lost/", m.id, err)
+		return false
+	}
+	m.keepData = false
+	return true
 }
 
 // remove kills a server and deletes its data. It reports whether that is complete.

@@ -181,7 +181,11 @@ type fakeHost struct {
 func (h *fakeHost) StagingDir(node string) string { return filepath.Join(h.w.dir, "host"+h.id, node) }
 func (h *fakeHost) Deliver(string) error          { return nil }
 func (h *fakeHost) CloseEndpoints([]string)       {}
-func (h *fakeHost) Quarantine(node string) error  { return h.Remove(node) }
+
+func (h *fakeHost) Quarantine(node string) error {
+	h.w.locked(func() { h.w.regions.quarantined = append(h.w.regions.quarantined, node) })
+	return h.Remove(node)
+}
 
 func (h *fakeHost) Outdated(p *machine.Server) (is bool) {
 	h.w.locked(func() { is = p.Handle.(*fakeServer).binary != h.w.installed })

@@ -151,6 +151,7 @@ func (ctl *controller) reconcileMember(c *records.Cache) (settled bool) {
 		if c.Membership.Secondary() {
 			ctl.watchLink(c, sh, primary)
 			ctl.reportCopy(c, sh, primary)
+			ctl.recordLinkEpoch(c, sh, primary)
 		}
 	}
 	if observed.Problem != ctl.memberState.Problem && observed.Problem != "" {
@@ -245,10 +246,7 @@ func (ctl *controller) reportCopy(c *records.Cache, sh *records.Shard, primary *
 	if file == "" || file == sh.Upstream.SavedCopy {
 		return
 	}
-	where := ""
-	if h := ctl.s.Hosts().Rows[primary.host]; h != nil {
-		where = " on host " + h.Address
-	}
+	where := onHost(ctl.s, primary.host)
 	how := "start cachesrv with that file as its dbfilename"
 	if c.AtRest {
 		how += " and the node's encryption-key-file"
@@ -266,6 +264,31 @@ func (ctl *controller) reportCopy(c *records.Cache, sh *records.Shard, primary *
 		}
 		return err
 	})
+}
+
+// onHost names a host in an event.
+func onHost(s *state.State, id string) string {
+	if h := s.Hosts().Rows[id]; h != nil {
+		return " on host " + h.Address
+	}
+	return ""
+}
+
+// recordLinkEpoch records that a shard has synced with the current primary region.
+func (ctl *controller) recordLinkEpoch(c *records.Cache, sh *records.Shard, primary *member) {
+	if link := primary.info.Global; link.LinkUp && link.Epoch == c.Membership.Epoch && sh.Upstream.Epoch != link.Epoch {
+		ctl.change(func(c *records.Cache) {
+			if sh := c.Shard(sh.ID); sh != nil {
+				sh.Upstream.Epoch = link.Epoch
+			}
+		})
+	}
+}
+
+// mayHaveUniqueData reports whether a retired shard of a secondary has a saved copy, or has not synced since another
+// region became the primary. After a forced failover, it may then have the only copy of some writes.
+func mayHaveUniqueData(c *records.Cache, sh *records.Shard) bool {
+	return c.Membership.Secondary() && len(sh.Staying()) == 0 && (sh.Upstream.SavedCopy != "" || sh.Upstream.Epoch != c.Membership.Epoch)
 }
 
 // secondariesReady reports whether every shard has a link from every secondary region. Until then no slot migrates, so

@@ -29,6 +29,8 @@ type fakeRegions struct {
 	readOnly bool   // the member has been reported as read-only
 	tooOld   bool   // servers that start are of an earlier release
 	saved    string // the copy that heads report
+
+	quarantined []string // the nodes whose files were moved to lost/
 }
 
 // memberSettings are the global-* settings that a fake server has loaded.
@@ -303,7 +305,7 @@ func TestReshardingOfMembers(t *testing.T) {
 			w.awaitCluster("scale-out", 2)
 		})
 	})
-	t.Run("secondary", func(t *testing.T) {
+	secondary := func(t *testing.T, afterGrowth func(w *world), wantKept ...string) {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
 			w.createCluster()
@@ -315,11 +317,36 @@ func TestReshardingOfMembers(t *testing.T) {
 			awaitWithoutSlots(w)
 			migrate(8192, 8192)
 			w.awaitCluster("scale-out", 2)
+			afterGrowth(w)
 			reshard(w, &api.ModifyReplicationGroupShardConfigurationInput{ReplicationGroupId: "shop", NodeGroupCount: 1, NodeGroupsToRemove: []string{"0001"}, ApplyImmediately: true})
 			until := time.Now().Add(time.Second / 2)
 			w.await("pause", func() bool { return time.Now().After(until) })
 			migrate(0, 16384)
 			w.awaitCluster("scale-in", 1)
+			w.await("removal", func() bool { return len(w.servers) == 2 })
+			w.locked(func() {
+				if kept := slices.Sorted(slices.Values(w.regions.quarantined)); !slices.Equal(kept, wantKept) {
+					t.Errorf("the files of %q are kept, want %q", kept, wantKept)
+				}
+			})
+			if n := strings.Count(strings.Join(events(w.s), "\n"), "are moved to lost/"); n != len(wantKept) {
+				t.Errorf("%d events about lost/ in %q", n, events(w.s))
+			}
 		})
+	}
+	t.Run("secondary", func(t *testing.T) { secondary(t, func(*world) {}) })
+	t.Run("former primary", func(t *testing.T) {
+		secondary(t, func(w *world) {
+			w.takeRole(records.MemberPrimary, 2)
+			w.locked(func() { w.regions.linkDown = true })
+			m := w.setRole(records.MemberSecondary, 3)
+			w.await("demotion", func() bool { return w.s.Observed.Member("shop").Is(m) })
+		}, "shop-0001-001", "shop-0001-002")
+	})
+	t.Run("saved copy", func(t *testing.T) {
+		secondary(t, func(w *world) {
+			w.locked(func() { w.regions.saved = "/data/discarded.rdb" })
+			w.awaitEvent("shop-0001-001 saved all its keys")
+		}, "shop-0001-001", "shop-0001-002")
 	})
 }

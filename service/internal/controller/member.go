@@ -43,6 +43,7 @@ type member struct {
 	lossReported    bool      // the event about its lost host has been emitted
 	discovered      bool      // it is known whether a process is running
 	adopted         bool      // it was found running, and verifyRoles has not seen it yet
+	keepData        bool      // its files are quarantined when it has left the record
 	discoveryFailed bool      // the failure to find that out has been logged
 	process         *machine.Server
 	startedAt       time.Time // when the process was started or found

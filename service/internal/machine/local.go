@@ -146,6 +146,9 @@ func (h *Local) Nodes() (list []string, err error) {
 }
 
 func (h *Local) Quarantine(node string) error {
+	if !datadir.Exists(h.NodeDir(node)) {
+		return nil
+	}
 	from, to := h.NodeDir(node), filepath.Join(h.dir, "lost", node+time.Now().UTC().Format("-20060102T150405"))
 	h.log.Warn("the node is not assigned to this host: stopping its server and moving its data to lost/", "node", node, "to", to)
 	if err := h.stop(node); err != nil {

@@ -45,6 +45,7 @@ type UpstreamLink struct {
 	Address   string    `json:",omitempty"` // the local end of the tunnel, at the cache's port
 	DownSince time.Time `json:",omitzero"`  // when it last had all writes, once the link has been reported as down
 	SavedCopy string    `json:",omitempty"` // the last copy of unreplicated data that an event has reported
+	Epoch     uint64    `json:",omitempty"` // the last epoch in which the link was up
 }
 
 // Lag corrects the lag that a shard's primary reports, which starts at zero when the server restarts or fails over.
