@@ -26,6 +26,8 @@ const (
 	Unlimited = 1 << 56
 
 	maxShards = 90
+	// writeMargin is what a node keeps free beyond a write before it lets that proceed; see the engine's memwait.Margin.
+	writeMargin = 2 << 20
 )
 
 // Shard is the observed state of a shard.
@@ -57,7 +59,8 @@ type Cache struct {
 	Phase     Phase
 	Min, Max  int64 // of the data; 0 if not set
 	ShardSize int64 // the average size above which shards are added
-	MinShards int   // the fewest shards that a scale-in may leave
+	MinShards int   // the fewest shards in cluster mode
+	Cluster   bool  // it is in cluster mode
 
 	Free      map[string]int64 // the unallocated memory of each host
 	Lost      map[string]bool  // the hosts that cannot get new nodes
@@ -95,7 +98,15 @@ func ahead(used, quarters int64) int64 {
 	return (used + headroom(used)*quarters/4 + 1<<20 - 1) >> 20 << 20
 }
 
-func (sh *Shard) need() int64 { return sh.Used + sh.Wanted }
+// waiting returns the room with which a waiting write proceeds, or 0.
+func (sh *Shard) waiting() int64 {
+	if sh.Wanted == 0 {
+		return 0
+	}
+	return sh.Wanted + writeMargin
+}
+
+func (sh *Shard) need() int64 { return sh.Used + sh.waiting() }
 
 // floor returns the lowest limit in a cache with a number of shards.
 func (c *Cache) floor(shards int) int64 { return max(MinLimit, c.Min/int64(shards)) }
@@ -172,7 +183,7 @@ func (c *Cache) applyMaximum(want []int64) (reached bool) {
 	var wanted, limits, used, waiting, weights int64
 	evicting := false
 	for i, sh := range c.Shards {
-		wanted, limits, used, waiting, weights = wanted+want[i], limits+sh.Limit, used+sh.Used, waiting+sh.Wanted, weights+headroom(sh.Used)
+		wanted, limits, used, waiting, weights = wanted+want[i], limits+sh.Limit, used+sh.Used, waiting+sh.waiting(), weights+headroom(sh.Used)
 		evicting = evicting || sh.Evicting && !sh.Starved
 	}
 	if budget == 0 || wanted < budget {

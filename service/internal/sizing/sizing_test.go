@@ -71,7 +71,7 @@ func TestDecide(t *testing.T) {
 		{"half of the headroom is left", cache(ample, shard("ab", 100, 150)), "150"},
 		{"less is left", cache(ample, shard("ab", 101, 150)), "202"},
 		{"a large cache grows by a quarter", cache(ample, shard("ab", 6000, 6100)), "7500"},
-		{"a large write waits", cache(ample, shard("ab", 2, 48).with(func(sh *Shard) { sh.Wanted = 500 * mb })), "1004"},
+		{"a large write waits", cache(ample, shard("ab", 2, 48).with(func(sh *Shard) { sh.Wanted = 500 * mb })), "1008"},
 		{"minimum", cache(ample, shard("ab", 2, 48)).with(func(c *Cache) { c.Min = 1000 * mb }), "1000"},
 		{"emptied just now", cache(ample, shard("ab", 2, 2000).with(func(sh *Shard) { sh.Peak = 1500 * mb })), "2000"},
 		{"emptied", cache(ample, shard("ab", 2, 2000)), "48"},
@@ -80,6 +80,7 @@ func TestDecide(t *testing.T) {
 		{"maximum", cache(ample, shard("ab", 600, 800)).with(maximum), "1000e"},
 		{"maximum raised", cache(ample, shard("ab", 999, 1000).with(func(sh *Shard) { sh.Evicting = true })), "1998"},
 		{"a skewed cache can use its maximum", cache(ample, shard("ab", 800, 800), shard("bc", 2, 200)).with(maximum), "990 9"},
+		{"a write waits in the small shard", cache(ample, shard("ab", 960, 997), shard("bc", 2, 3).with(func(sh *Shard) { sh.Wanted = 100 })).with(maximum), "994 5"},
 		{"shards at the maximum", cache(ample, shard("ab", 985, 990), shard("bc", 5, 10)).with(maximum), "990e 10e"},
 		{"the host has some room", cache([]int64{100, 5000}, shard("ab", 200, 290)), "364"},
 		{"move", cache([]int64{5000, 0, 1000, 2000}, shard("ab", 200, 290)), "290 move 0.1 to d"},
@@ -99,6 +100,8 @@ func TestDecide(t *testing.T) {
 		{"just after a split", cache(ample, shard("ab", 4050, 5074), shard("bc", 4050, 5074)), "5074 5074"},
 		{"fewer shards", cache(ample, shard("ab", 100, 200), shard("bc", 300, 600), shard("ac", 100, 200)), "200 1000 200 remove [0 2]"},
 		{"but not too few", cache(ample, shard("ab", 2, 48), shard("bc", 2, 48)).with(func(c *Cache) { c.MinShards = 2 }), "48 48"},
+		{"one shard in cluster mode", cache(ample, shard("ab", 2, 48)).with(func(c *Cache) { c.MinShards, c.Cluster = 2, true }), "48 add 48 on ab"},
+		{"one shard without it", cache(ample, shard("ab", 2, 48)).with(func(c *Cache) { c.MinShards = 2 }), "48"},
 		{"no room for fewer shards", cache([]int64{0, 0, 0}, shard("ab", 100, 200), shard("bc", 100, 200)), "200 200"},
 	} {
 		if got := describe(Decide(test.cache)); got != test.want {

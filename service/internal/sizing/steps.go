@@ -35,7 +35,11 @@ func (c *Cache) planStep(p *Plan, want []int64, short []bool, atMax bool, free *
 	case split != nil:
 		p.Add = split
 	case !slices.Contains(short, true):
-		if p.Add = c.splitBySize(free); p.Add == nil && c.Phase == Settled && !atMax {
+		switch p.Add = c.splitBySize(free); {
+		case p.Add != nil:
+		case c.Cluster && len(c.Shards) < c.MinShards: // the data may have shrunk during the conversion
+			p.Add = c.newShards(c.MinShards-len(c.Shards), free)
+		case c.Phase == Settled && !atMax:
 			c.merge(p, free)
 		}
 	}
