@@ -6,6 +6,7 @@
 package controller
 
 import (
+	"cmp"
 	"net"
 	"os"
 	"path/filepath"
@@ -94,8 +95,8 @@ func (ctl *controller) startGateway(c *records.Cache, m *member) {
 func (ctl *controller) replaceGateway(c *records.Cache, why string) {
 	old := c.Serverless.Gateway
 	hostFor := func(s *state.State) string {
-		if s.HostLost(old.Host) {
-			return s.HostForGateway(c, s.AllocatedMemory())
+		if s.HostLost(old.Host) { // growing caches fill the hosts, and without a gateway no client is served
+			return cmp.Or(s.HostForGateway(c, s.AllocatedMemory()), s.HostForGateway(c, nil))
 		}
 		return old.Host
 	}

@@ -183,7 +183,10 @@ func rollBackRecord(c *records.Cache, unfinished []string) string {
 	if c.Unbalanced && c.Misplaced > 0 {
 		outcome += " The slot distribution stays as it is."
 	}
-	c.Status, c.Unbalanced, c.RollingBack = records.StatusAvailable, false, false
+	if c.Status != records.StatusDeleting { // a serverless cache keeps scaling while its deletion waits for a snapshot
+		c.Status = records.StatusAvailable
+	}
+	c.Unbalanced, c.RollingBack = false, false
 	return outcome
 }
 

@@ -21,7 +21,7 @@ import (
 const (
 	// writeWait is how long a node holds a write while its limit cannot be raised yet, as during a move.
 	writeWait = 30 * time.Second
-	// scalingPause follows a move or resharding that has been rolled back.
+	// scalingPause follows a move or resharding that has been rolled back, or could not be started.
 	scalingPause = 10 * time.Minute
 )
 
@@ -88,6 +88,7 @@ func (ctl *controller) resize(c *records.Cache, settled bool) {
 	if !plan.HasStep() && slices.EqualFunc(plan.Shards, c.Shards, func(a records.Capacity, sh *records.Shard) bool { return a == sh.Capacity }) {
 		return
 	}
+	var refused error
 	ctl.changeUnchanged(c, func(s *state.State, c *records.Cache) error {
 		plan := sizing.Decide(ctl.sizingInput(s, c, settled))
 		for i, sh := range c.Shards {
@@ -103,14 +104,22 @@ func (ctl *controller) resize(c *records.Cache, settled bool) {
 			}
 			sh.Capacity = to
 		}
-		return startStep(s, c, plan)
+		refused = startStep(s, c, plan)
+		return refused
 	})
+	if refused != nil { // as for lack of addresses; the next plan has no step, so that its limits can be committed
+		ctl.changeUnchanged(c, func(s *state.State, c *records.Cache) error {
+			c.Serverless.PausedUntil = time.Now().Add(scalingPause).UTC()
+			s.Event(c, "%s cannot get more nodes: %v", c.Title(), refused)
+			return nil
+		})
+	}
 }
 
 // sizingInput describes a cache and the hosts.
 func (ctl *controller) sizingInput(s *state.State, c *records.Cache, settled bool) sizing.Cache {
 	in := sizing.Cache{Phase: ctl.phase(s, c, settled), Min: int64(c.Serverless.MinStorageGB) << 30, Max: int64(c.Serverless.MaxStorageGB) << 30,
-		ShardSize: cmp.Or(s.Options.ServerlessShardSize, state.DefaultShardSize), MinShards: 1,
+		ShardSize: cmp.Or(s.Options.ServerlessShardSize, state.DefaultShardSize), MinShards: 1, Cluster: c.Cluster,
 		FreeTotal: actions.FreeMemory(s), Free: map[string]int64{}, Lost: map[string]bool{}}
 	if s.MultiHost() { // a cluster of two nodes has one voter, so it would not survive the loss of that host
 		in.MinShards = 2
@@ -120,7 +129,7 @@ func (ctl *controller) sizingInput(s *state.State, c *records.Cache, settled boo
 	}
 	allocated := s.AllocatedMemory()
 	for id, h := range s.Hosts().Rows {
-		in.Free[id], in.Lost[id] = max(0, cmp.Or(h.Memory, sizing.Unlimited)-allocated[id]), s.HostLost(id)
+		in.Free[id], in.Lost[id] = max(0, cmp.Or(h.Memory, sizing.Unlimited)-allocated[id]), s.HostLost(id) || !h.Serverless
 	}
 	for _, sh := range c.Shards {
 		u := ctl.usage.shards[sh.ID]

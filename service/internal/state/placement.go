@@ -30,11 +30,15 @@ func (s *State) PlaceNodes(c *records.Cache) error {
 		return nil
 	}
 	used, before := s.AllocatedMemory(), map[string]int64{}
-	if old := s.CacheAt(records.KeyOf(c)); old != nil {
+	old := s.CacheAt(records.KeyOf(c))
+	if old != nil {
 		old.AddTo(before)
 	}
 	for id, memory := range before {
 		used[id] -= memory
+	}
+	if old != nil && c.Serverless != nil && c.Serverless.Gateway.Host != old.Serverless.Gateway.Host {
+		before[c.Serverless.Gateway.Host] += records.GatewayMemory // a lost gateway is replaced even on a full host
 	}
 	now := map[string]int64{}
 	c.AddTo(now)
@@ -104,7 +108,7 @@ func (s *State) HostFor(c *records.Cache, sh *records.Shard, zone string, used m
 	}
 	for id, h := range s.Hosts().Rows {
 		taken := s.MultiHost() && slices.ContainsFunc(sh.Nodes, func(n *records.Node) bool { return n.Host == id })
-		if taken || s.HostLost(id) || h.Memory != 0 && used[id]+c.MemoryOf(sh) > h.Memory {
+		if taken || s.HostLost(id) || c.Serverless != nil && !h.Serverless || h.Memory != 0 && used[id]+c.MemoryOf(sh) > h.Memory {
 			continue
 		}
 		if best == "" || order(id, best) < 0 {
@@ -119,7 +123,7 @@ func (s *State) HostFor(c *records.Cache, sh *records.Shard, zone string, used m
 func (s *State) HostForGateway(c *records.Cache, used map[string]int64) (best string) {
 	for _, id := range slices.Sorted(maps.Keys(s.Hosts().Rows)) {
 		switch h := s.Hosts().Rows[id]; {
-		case s.HostLost(id), h.Memory != 0 && used[id]+records.GatewayMemory > h.Memory:
+		case s.HostLost(id), !h.Serverless, h.Memory != 0 && used[id]+records.GatewayMemory > h.Memory:
 		case id == c.FallbackNode().Host:
 			return id
 		case best == "" || used[id] < used[best]:

@@ -258,7 +258,10 @@ func (s *State) RemoveCache(c *records.Cache) (err error) {
 	if err := s.releaseAddresses(c, nil); err != nil {
 		return err
 	}
-	return s.TableAt(records.KeyOf(c)).Remove(c.ID)
+	if err := s.TableAt(records.KeyOf(c)).Remove(c.ID); err != nil {
+		return err
+	}
+	return s.GuardServerlessCaches(len(s.ServerlessCaches().Rows) > 0)
 }
 
 // Await calls done after each commit until it returns true, the limit has passed or ctx is canceled.
@@ -303,6 +306,11 @@ func (s *State) InsertCache(c *records.Cache) (err error) {
 	c.Public = s.wantedPublication(c.Public)
 	if err := s.assignEndpoints(c); err != nil {
 		return err
+	}
+	if c.Serverless != nil { // written first, because a single host may crash between the two
+		if err := s.GuardServerlessCaches(true); err != nil {
+			return err
+		}
 	}
 	return s.TableAt(records.KeyOf(c)).Put(c.ID, c)
 }
