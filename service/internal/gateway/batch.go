@@ -56,6 +56,7 @@ type call struct {
 type batch struct {
 	calls     []call
 	requests  []byte
+	answered  int // the bytes passed to addReply
 	delivered int // the number of calls whose replies have been passed on
 }
 
@@ -68,12 +69,12 @@ func (b *batch) add(requests []byte, k call) {
 // addReply appends a call that needs no node. It keeps reply.
 func (b *batch) addReply(reply []byte, k call) {
 	k.reply = reply
-	b.calls = append(b.calls, k)
+	b.calls, b.answered = append(b.calls, k), b.answered+len(reply)
 }
 
 func (b *batch) reset() {
 	clear(b.calls)
-	b.calls, b.requests, b.delivered = b.calls[:0], b.requests[:0], 0
+	b.calls, b.requests, b.answered, b.delivered = b.calls[:0], b.requests[:0], 0, 0
 }
 
 // Run runs the batch as a pipeline, and passes each command's reply to each, in order. Commands on one slot run in

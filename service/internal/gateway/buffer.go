@@ -23,6 +23,9 @@ func (b *readBuffer) bytes() []byte { return b.data[b.start:] }
 
 func (b *readBuffer) consume(n int) { b.start += n }
 
+// add appends bytes that were read elsewhere. The consumed bytes are released when the buffer next grows.
+func (b *readBuffer) add(p []byte) { b.data, b.start = append(b.bytes(), p...), 0 }
+
 // fill reads once.
 func (b *readBuffer) fill(from io.Reader) error {
 	rest := b.bytes()

@@ -25,6 +25,7 @@ const (
 	lingerTimeout    = time.Second
 	trimAfter        = time.Second // buffers that have grown are released at this interval
 	maxPushBacklog   = 32 << 20    // a client that is further behind with its messages is disconnected, as in Redis
+	maxReadAhead     = 1 << 20     // of the input behind a blocking command
 )
 
 // Client is the connection of one client. Its exported methods are for its Session.
@@ -129,7 +130,7 @@ func (c *Client) serveRequests() error {
 		if err != nil {
 			return err
 		}
-		if !c.trimDue && cap(c.in.data)+cap(c.out) > 4*smallBuffer {
+		if !c.trimDue && cap(c.in.data)+cap(c.out)+cap(c.batch.requests) > 4*smallBuffer {
 			c.scheduleTrim()
 		}
 	}
@@ -208,8 +209,9 @@ func (c *Client) interrupt() {
 }
 
 // whileBlocked runs f, which waits for a blocking command. Meanwhile it reads from the client, to end the command if the
-// client disconnects. It returns what it has read, which the caller must put behind the remaining input.
-func (c *Client) whileBlocked(f func()) []byte {
+// client disconnects. It returns what it has read, which the caller must put behind the remaining input. That has
+// unparsed bytes, and reading stops when both together reach maxReadAhead.
+func (c *Client) whileBlocked(unparsed int, f func()) []byte {
 	var (
 		ahead    readBuffer
 		finished atomic.Bool
@@ -218,7 +220,7 @@ func (c *Client) whileBlocked(f func()) []byte {
 	)
 	engine.Go("gateway blocked client", c.g.log, func() {
 		defer close(done)
-		for len(ahead.bytes()) < minBacklog && !finished.Load() {
+		for unparsed+len(ahead.bytes()) < maxReadAhead && !finished.Load() {
 			if c.g.drain.Load() == evicting {
 				c.interrupt()
 			}

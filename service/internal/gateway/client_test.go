@@ -210,6 +210,28 @@ func TestBlockedClientDisconnects(t *testing.T) {
 	c.expect("[list x]", "1", "later")
 }
 
+// TestReadAheadIsBounded: the limit applies to all unparsed input, not to what each blocking command adds.
+func TestReadAheadIsBounded(t *testing.T) {
+	cache := gatewaytest.Start(t, gateway.Redis())
+	c := dial(t, cache)
+	input := strings.Repeat("BLPOP list 0.05\r\n", 4) + "BLPOP list 0\r\n" + harness.Command("SET", "k", strings.Repeat("v", 2<<20))
+	sent := make(chan error, 1)
+	go func() {
+		_, err := io.WriteString(c, input)
+		sent <- err
+	}()
+	c.expect("nil", "nil", "nil", "nil")
+	if n := cache.Stats().BytesIn; n > 1<<20+64<<10 {
+		t.Errorf("the gateway has read %d bytes", n)
+	}
+	cache.Primary.Do(t, "RPUSH", "list", "x")
+	c.expect("[list x]", "OK")
+	if err := <-sent; err != nil {
+		t.Fatal(err)
+	}
+	c.talk("STRLEN k => 2097152")
+}
+
 // BenchmarkGET measures the wall time of the client, the gateway and the node together.
 func BenchmarkGET(b *testing.B) {
 	for _, depth := range []int{1, 32} {

@@ -59,7 +59,7 @@ func callOf(r redis.Route) call {
 
 // Full reports whether the batch should run before more is queued.
 func (c *Client) Full() bool {
-	return len(c.batch.calls) >= maxBatchCalls || len(c.batch.requests) >= maxBatchBytes
+	return len(c.batch.calls) >= maxBatchCalls || len(c.batch.requests)+c.batch.answered >= maxBatchBytes
 }
 
 // Broadcast runs a command on every primary, and returns their replies. The command must be idempotent: it is repeated

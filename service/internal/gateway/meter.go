@@ -86,11 +86,15 @@ func (g *Gateway) Stats() Stats {
 // Admit takes the first ECPU of a request, before it runs. If it returns false, the request is throttled: it must be
 // answered with an error, and not be charged.
 func (c *Client) Admit() bool {
-	limit := c.g.settings.Load().ECPUPerSecond
-	if limit == 0 || c.g.meter.spend(c.received.Sub(c.g.started), ecpuBytes, limit, true) {
+	m, limit := &c.g.meter, c.g.settings.Load().ECPUPerSecond
+	if limit == 0 || m.spend(c.received.Sub(c.g.started), ecpuBytes, limit, true) {
 		return true
 	}
-	c.g.meter.throttled.Add(1)
+	// c.received saves reading the clock, but is too early for a request that has waited behind a slow one.
+	if m.spend(time.Since(c.g.started), ecpuBytes, limit, true) {
+		return true
+	}
+	m.throttled.Add(1)
 	return false
 }
 

@@ -29,6 +29,9 @@ var commandPrefixes = [...]string{toChannel: "", toPattern: "p", toShardChannel:
 type subscriptions struct {
 	links [len(commandPrefixes)]map[string]*link // by kind and name
 	moved atomic.Bool                            // a node has ended a subscription, because its slot has moved
+
+	epoch    uint64 // of the topology that resubscribe last checked them against
+	lostLink bool   // a link for messages has been dropped since then
 }
 
 func (s *subscriptions) any() bool { return s.count(toChannel)+s.count(toShardChannel) > 0 }
@@ -206,6 +209,12 @@ func (s *redisSession) resubscribe() error {
 	if moved {
 		t = s.c.g.refresh()
 	}
+	// Every SUBSCRIBE comes here, and must not take time in proportion to the existing subscriptions.
+	closed := slices.ContainsFunc(s.c.links, func(l *link) bool { return l.mode == forMessages && l.closed.Load() })
+	if !moved && !closed && !s.subscriptions.lostLink && t.epoch == s.subscriptions.epoch {
+		return nil
+	}
+	s.subscriptions.epoch, s.subscriptions.lostLink = t.epoch, false
 	for kind, links := range s.subscriptions.links {
 		for name, l := range links {
 			if owner := t.owner(homeSlot(kind, name)); owner != nil && owner != l.node && kind != toShardChannel {

@@ -50,8 +50,9 @@ type redisSession struct {
 	quit    error  // why the connection ends after this request
 
 	// The current request.
-	route redis.Route
-	size  int
+	route  redis.Route
+	size   int
+	behind int // the bytes of input that follow it
 
 	created               time.Time
 	v3                    bool
@@ -86,7 +87,7 @@ func (s *redisSession) Feed(in []byte) (taken int, err error) {
 			break
 		}
 		if taken += n; len(args) > 0 {
-			s.size = n
+			s.size, s.behind = n, len(in)-taken
 			s.request(args)
 		}
 		if clear(args); cap(args) <= keepArgs {
@@ -95,7 +96,8 @@ func (s *redisSession) Feed(in []byte) (taken int, err error) {
 	}
 	s.run()
 	if s.ahead != nil {
-		s.c.in.data, s.ahead = append(s.c.in.data, s.ahead...), nil
+		s.c.in.add(s.ahead)
+		s.ahead = nil
 	}
 	return taken, s.quit
 }
@@ -259,7 +261,7 @@ func forward(s *redisSession, args [][]byte) error {
 	}
 	s.queue(args)
 	if s.route.Blocks {
-		if ahead := s.c.whileBlocked(func() { s.c.Run(s.deliverBlocked) }); len(ahead) > 0 {
+		if ahead := s.c.whileBlocked(s.behind, func() { s.c.Run(s.deliverBlocked) }); len(ahead) > 0 {
 			s.ahead = ahead
 		}
 	}
@@ -369,6 +371,9 @@ func (s *redisSession) connect(n *node, mode linkMode) (*link, error) {
 func (s *redisSession) dropped(l *link) {
 	if l.mode == toPrimary && s.tracking.on() {
 		s.invalidateAll()
+	}
+	if l.mode == forMessages {
+		s.subscriptions.lostLink = true
 	}
 }
 

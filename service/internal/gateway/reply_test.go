@@ -54,6 +54,27 @@ func TestECPULimit(t *testing.T) {
 	}
 }
 
+// A request has waited for a minute behind another one. Meanwhile other clients have stayed far below the limit.
+func TestDelayedRequestIsNotThrottled(t *testing.T) {
+	g := &Gateway{started: time.Now().Add(-time.Minute)}
+	g.settings.Store(&activeSettings{Settings: Settings{ECPUPerSecond: 1000}})
+	other, delayed := &Client{g: g, received: time.Now()}, &Client{g: g, received: g.started}
+	if !other.Admit() || !delayed.Admit() {
+		t.Error("one of two requests was throttled")
+	}
+}
+
+// A short request, such as CLIENT GETNAME, can have a large reply that needs no node.
+func TestLocalRepliesFillTheBatch(t *testing.T) {
+	var c Client
+	if c.batch.addReply(make([]byte, maxBatchBytes), call{}); !c.Full() {
+		t.Error("the batch would collect more replies")
+	}
+	if c.batch.reset(); c.Full() {
+		t.Error("an empty batch is full")
+	}
+}
+
 func TestSettingsFile(t *testing.T) {
 	want := Settings{
 		Protocol: ProtocolMemcached, AdminSocket: "a", ControlSocket: "b", LogFile: "c", CertFile: "d", KeyFile: "e", CAFile: "f", AllowFrom: "::1 10.0.0.0/8",
