@@ -22,8 +22,10 @@ type replNode struct {
 	disk *faults.FS
 }
 
-func newReplNode(t *testing.T) *replNode {
-	n := &replNode{rig: newRig(t, core.Options{}), disk: faults.New(vfs.OS)}
+func newReplNode(t *testing.T) *replNode { return newReplNodeWith(t, core.Options{}) }
+
+func newReplNodeWith(t *testing.T, o core.Options) *replNode {
+	n := &replNode{rig: newRig(t, o), disk: faults.New(vfs.OS)}
 	n.e.SetFiles(n.disk)
 	n.setting("repl-diskless-sync-delay", "0")
 	_, n.port, _ = strings.Cut(n.listen(), ":")

@@ -1,11 +1,15 @@
 package redis
 
 import (
+	"bytes"
+	"io"
+	"net"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/vfs/faults"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 )
@@ -193,6 +197,56 @@ func TestSecondaryRefusesAnUnsafeUpstream(t *testing.T) {
 	west.become("secondary", 1, newMember(t, "east", "primary"))
 	west.awaitLinkError("as if it had lost its data")
 	west.c.want(bulk("replicated"), "get", "k")
+}
+
+// withoutSnapshots returns a stand-in for n that closes each connection in the header of a snapshot.
+func (n *replNode) withoutSnapshots(t *testing.T) *replNode {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { l.Close() })
+	relay := func(client net.Conn) {
+		defer client.Close()
+		server, err := net.Dial("tcp", "127.0.0.1:"+n.port)
+		if err != nil {
+			return
+		}
+		go func() {
+			_, _ = io.Copy(server, client)
+			server.Close()
+		}()
+		var seen []byte
+		for b := make([]byte, 1); !bytes.HasSuffix(seen, []byte("redis-ver")); seen = append(seen, b[0]) {
+			if _, err := io.ReadFull(server, b); err != nil {
+				return
+			}
+			client.Write(b)
+		}
+	}
+	go func() {
+		for client, err := l.Accept(); err == nil; client, err = l.Accept() {
+			go relay(client)
+		}
+	}()
+	return &replNode{port: strconv.Itoa(l.Addr().(*net.TCPAddr).Port)}
+}
+
+func TestHeadThatLostItsDataServesNoReplica(t *testing.T) {
+	east := newMember(t, "east", "primary")
+	east.c.want("+OK\r\n", "set", "k", "v")
+	west := newReplNodeWith(t, core.Options{Databases: 1025}) // too many to keep the old data during a full sync
+	if err := west.e.repl.StartRole(); err != nil {
+		t.Fatal(err)
+	}
+	west.setting("global-region", "west")
+	west.become("secondary", 1, east.withoutSnapshots(t))
+	west.awaitLinkError("discarded for a full sync that failed")
+	west.become("secondary", 1, nil)
+	dial(t, "127.0.0.1:"+west.port).expect("-NOMASTERLINK", "psync", "?", "-1")
+	west.become("secondary", 1, east)
+	west.awaitUpstream(east)
+	west.addReplica(t).c.want(bulk("v"), "get", "k")
 }
 
 func TestLocalFailoversResumeTheLink(t *testing.T) {

@@ -34,10 +34,12 @@ func (f *Replica) hasDiverged() bool {
 }
 
 // repaired is called when a full sync has replaced the data.
-func (f *Replica) repaired() {
+func (f *Replica) repaired() { f.setDiverged("") }
+
+func (f *Replica) setDiverged(reason string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.diverged = ""
+	f.diverged = reason
 }
 
 // diverge records that the stream could not be applied. The link ends, so the write is never acknowledged, and the next
@@ -47,9 +49,7 @@ func (l *primaryLink) diverge(cause error) error {
 	reason := oneLine("cannot apply a write from the primary (" + what + "). Waiting for a full sync")
 	l.enter(stageConnect)
 	l.since.Store(time.Now().UnixNano())
-	l.f.mu.Lock()
-	l.f.diverged = reason
-	l.f.mu.Unlock()
+	l.f.setDiverged(reason)
 	l.mgr.Primary.Stats.Failed.Add(1)
 	l.mgr.log.Error("== CRITICAL == Replica is not ready: "+reason, "primary", l.address())
 	return fmt.Errorf("%w: %w", errReplicaFault, cause)

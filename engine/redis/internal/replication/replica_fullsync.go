@@ -164,6 +164,9 @@ func (c *fullSync) abort() {
 	if c.direct {
 		c.l.mgr.snapshots.Clear()
 		c.l.mgr.data.EndLoading()
+		if c.l.upstream != nil { // a head needs no link to serve its replicas, which have the region's last copy
+			c.l.f.setDiverged("its data was discarded for a full sync that failed. Waiting for another one")
+		}
 		c.l.mgr.log.Error("Full sync failed after the old data was discarded: this server has no data until the next full sync completes")
 	}
 	c.dropStaged()
