@@ -111,10 +111,10 @@ tasks:
   terraform:test:
     desc: Test the service with Terraform and the AWS provider (several minutes; install both as described in e2e/service/terraform_test.go)
     deps: [build]
-    cmds: ['CACHESRV_BIN={{.BIN}} go test -tags=terraform -count=1 -v -timeout 30m -run Terraform ./e2e/service']
+    cmds: ['CACHESRV_BIN={{.BIN}} go test -tags=terraform -count=1 -v -timeout 90m -run Terraform ./e2e/service']
 
   campaign:terraform:
-    desc: Install Terraform and the AWS provider from conda-forge into TERRAFORM_DIR (1.3 GB), and test the service with them (several minutes)
+    desc: Install Terraform and the AWS provider from conda-forge into TERRAFORM_DIR (1.3 GB), and test the service with them (up to an hour)
     deps: [build]
     vars: {TERRAFORM_DIR: '{{.TERRAFORM_DIR | default "/opt/terraform"}}'}
     cmds:
@@ -204,7 +204,7 @@ tasks:
     cmds: ['CACHESRV_BIN={{.BIN}} go test -tags=campaign -count=1 -v -timeout 60m ./e2e/hosts']
 
   campaign:regions:
-    desc: Test global datastores at a round trip of 100 ms, measuring lag and failovers (20 minutes; CACHESRV_LOAD and CACHESRV_OUTAGE set durations such as 1h)
+    desc: Test global datastores at a round trip of 100 ms, measuring lag and failovers (20 minutes; CACHESRV_LOAD and CACHESRV_OUTAGE set durations of over a minute, such as 1h)
     deps: [build]
     cmds: ['CACHESRV_BIN={{.BIN}} go test -tags=campaign -count=1 -p 1 -v -timeout 3h -run TestGlobal ./e2e/service ./e2e/hosts']
 
