@@ -57,7 +57,7 @@ resource "aws_elasticache_global_replication_group" "shop" {
 
 resource "aws_elasticache_replication_group" "secondary" {
   provider                    = aws.eu
-  replication_group_id        = "shop"
+  replication_group_id        = "shop-eu" # the provider finds members by ID alone
   description                 = "secondary"
   global_replication_group_id = aws_elasticache_global_replication_group.shop.global_replication_group_id
   automatic_failover_enabled  = true
