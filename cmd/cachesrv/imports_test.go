@@ -68,7 +68,8 @@ func TestImportsRunOneWay(t *testing.T) {
 
 // redisLayers says which of the packages in engine/redis/internal each of them may import. None imports the engine.
 var redisLayers = map[string][]string{
-	"command":     {},
+	"memwait":     {},
+	"command":     {"memwait"},
 	"scriptstore": {"command"},
 	"introspect":  {"command"},
 	"tenants":     {"command"},
@@ -77,7 +78,7 @@ var redisLayers = map[string][]string{
 	"relay":       {"command"},
 	"snapshot":    {"command", "scriptstore"},
 	"replication": {"command", "scriptstore", "snapshot"},
-	"clusternode": {"command", "snapshot", "replication", "types/generic"},
+	"clusternode": {"command", "memwait", "snapshot", "replication", "types/generic"},
 
 	"search/text":      {},
 	"search/query":     {"search/text"},
