@@ -119,3 +119,14 @@ func TestMemberWithoutRoleIsNotPrimary(t *testing.T) {
 		t.Errorf("as the primary: %s", got)
 	}
 }
+
+// A group's planned failover waits for a replica to catch up, which that cannot do without a link.
+func TestSyncDuringAPlannedFailover(t *testing.T) {
+	for group, want := range map[bool]string{false: "-NOMASTERLINK Can't SYNC while failing over", true: "+FULLRESYNC "} {
+		r := newRig(t, core.Options{})
+		r.setting("repl-diskless-sync-delay", "0")
+		r.e.repl.Group.On = group
+		r.e.repl.Primary.Failover.Begin()
+		dial(t, r.listen()).expect(want, "psync", "?", "-1")
+	}
+}

@@ -71,10 +71,11 @@ func (c Request) startSync(from syncRequest) error {
 }
 
 // checkCanSync returns an error if a sync cannot be served now; replicas retry later. A replica whose link is down
-// serves only its own primary, when that recovers lost data.
+// serves only its own primary, when that recovers lost data. A group's planned failover admits replicas, because the one
+// that it waits for may be reconnecting.
 func (mgr *Manager) checkCanSync(h *Handshake) error {
 	switch {
-	case mgr.Primary.Failover.InProgress():
+	case mgr.Primary.Failover.InProgress() && !mgr.Group.On:
 		return errHandingOver
 	case !mgr.Replica.canServeSync() && !h.restore:
 		return errNoPrimaryLink
