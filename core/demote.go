@@ -346,21 +346,30 @@ func (s *Store) stubOf(sh *shard, r coldlog.Record) Item {
 // DemoteAll moves all values to disk that can move, as far as the disk has room, and returns how many are there. It is
 // for tests, and waits for the disk. Call it between Enter and Leave, without locks.
 func (t *Tx) DemoteAll() int64 {
-	s, ti := t.s, t.s.tier
+	ti := t.s.tier
 	ti.work.Lock()
 	defer ti.work.Unlock()
+	// A pass skips the victims that the compactor moves meanwhile.
+	for before := int64(-1); before < ti.log.Stats().LiveRecords; {
+		before = ti.log.Stats().LiveRecords
+		ti.chooseAll()
+		for len(ti.victims) > 0 && ti.finish(ti.step(t, false)) < stepBlocked {
+		}
+	}
+	ti.victims, ti.searchShards, ti.searchKeys = nil, 0, 0
+	ti.finish(stepFlush)
+	return ti.log.Stats().LiveRecords
+}
+
+// chooseAll makes victims of all values that can move.
+func (ti *tier) chooseAll() {
 	ti.victims = ti.victims[:0]
-	for ti.shard = range s.shards {
+	for ti.shard = range ti.s.shards {
 		ti.pos, ti.bucket = 0, 0
-		for more := true; more && s.tryLock(ti.shard); {
+		for more := true; more && ti.s.tryLock(ti.shard); {
 			ti.cands = ti.cands[:0]
 			more = ti.sweepSome(ti.longest())
 			ti.victims = append(ti.victims, ti.cands...)
 		}
 	}
-	for len(ti.victims) > 0 && ti.finish(ti.step(t, false)) < stepBlocked {
-	}
-	ti.victims, ti.searchShards, ti.searchKeys = nil, 0, 0
-	ti.finish(stepFlush)
-	return ti.log.Stats().LiveRecords
 }
