@@ -78,6 +78,7 @@ func TestRepliesAreOneValue(t *testing.T) {
 		"persist", "keepttl", "idx", "len", "match", "*", "[", "count", "type", "string", "replace", "db", "help", "docs", "info", "filterby", "pattern", "aclcat", "on", "yes", "default",
 		strings.Repeat("z", 300), "protocol", "map", "attrib", "push", "object", "error", "samples", "all", "everything", "maxmemory-samples", "slowlog-*"}
 	leftOut := map[string]bool{"shutdown": true, "quit": true, "monitor": true, "client|pause": true, "client|kill": true, "client|unblock": true, "client|list": true, "client|info": true, "client|reply": true,
+		"cachesrv|assume": true,                                                                                     // a refusal closes the connection
 		"client|tracking": true,                                                                                     // it would bring invalidations
 		"sync":            true, "psync": true, "save": true, "bgsave": true, "bgrewriteaof": true, "migrate": true} // they need a server around them
 	for range 60_000 {
