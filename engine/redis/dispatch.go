@@ -3,6 +3,7 @@
 package redis
 
 import (
+	"errors"
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine"
@@ -182,7 +183,7 @@ func (c *client) request() *command.Row {
 	err = c.execute(cmd)
 	if err == errRoom {
 		c.W.Out = c.W.Out[:mark]
-		if err = c.withRoom(cmd); err == errRoom { // unlike after an ErrOOM of the command, nothing has changed
+		if err = c.withRoom(cmd); errors.Is(err, errRoom) { // unlike after an ErrOOM of the command, nothing has changed
 			if c.suspendForRoom(c.short) {
 				return nil
 			}
@@ -315,7 +316,7 @@ func (c *client) admit(cmd *command.Row) error {
 		return nil
 	}
 	if cmd.Flags&command.Write != 0 {
-		if err := c.makeRoom(cmd); err != nil && (err != command.ErrOOM || !c.suspendForRoom(int64(c.estimate(cmd)))) {
+		if err := c.makeRoom(cmd); err != nil && (!errors.Is(err, command.ErrOOM) || !c.suspendForRoom(int64(c.estimate(cmd)))) {
 			return err
 		}
 	}

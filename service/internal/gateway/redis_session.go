@@ -77,10 +77,10 @@ func (s *redisSession) Feed(in []byte) (taken int, err error) {
 	for taken < len(in) && s.quit == nil && s.ahead == nil && !s.c.ending.Load() {
 		args, n, err := s.next(in[taken:])
 		if err != nil {
-			s.answer(resp.AppendError(nil, "ERR Protocol error: "+err.Error()))
+			_ = s.answer(resp.AppendError(nil, "ERR Protocol error: "+err.Error()))
 			s.quit = err
 		} else if n == 0 && len(in)-taken > maxRequest {
-			s.answer(errTooLarge.reply())
+			_ = s.answer(errTooLarge.reply())
 			s.quit = errTooLarge
 		}
 		if n == 0 {
@@ -143,7 +143,7 @@ func (s *redisSession) request(args [][]byte) {
 		if reply := resp.AppendError(nil, err.Error()); errors.Is(err, errThrottled) {
 			s.c.batch.addReply(reply, call{})
 		} else {
-			s.answer(reply)
+			_ = s.answer(reply)
 		}
 	}
 	if s.c.Full() {

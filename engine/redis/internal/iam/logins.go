@@ -161,7 +161,8 @@ func (l *Logins) Assume(user, credential []byte) Identity {
 	if a == nil {
 		return Identity{}
 	}
-	u, id, valid := a.User(), Identity{Account: a}, false
+	u, id := a.User(), Identity{Account: a}
+	var valid bool
 	if rest, isKey := strings.CutPrefix(string(credential), keyPrefix); isKey {
 		accessKey, secret, _ := strings.Cut(rest, "/")
 		id.grant = l.find(grantID{a.Name, accessKey})

@@ -46,7 +46,7 @@ func (c *testCache) restart() {
 	if c.Gateway, err = gateway.New(c.Settings, newServer(c.now).frontend(), hclog.NewNullLogger()); err != nil {
 		c.t.Fatal(err)
 	}
-	c.t.Cleanup(c.Gateway.Close)
+	c.t.Cleanup(c.Close)
 	if err := c.Serve(l); err != nil {
 		c.t.Fatal(err)
 	}

@@ -159,8 +159,7 @@ func cmdARSCAN(c *command.Context) error {
 	if err != nil {
 		return err
 	}
-	s.reply(c, &t, from, to)
-	return nil
+	return s.reply(c, &t, from, to)
 }
 
 // ARCOUNT key
