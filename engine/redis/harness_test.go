@@ -110,11 +110,12 @@ func (f *fake) feed(in string) string {
 		f.rig.store.OnFree(func() { close(free) })
 		receive(f.rig.t, "the store", free)
 	}
-	f.worker.Tx.Leave()
 	f.worker.Out = f.worker.Out[:0]
 	if f.rig.store.Tiered() {
+		f.worker.Tx.Leave()
 		return f.feedTiered(in)
 	}
+	f.entered = true // Feed leaves the store; leaving here would let background work take it first
 	if n := f.Feed(f.worker, []byte(in)); n != len(in) {
 		f.rig.t.Fatalf("Feed took %d of %d bytes of %q", n, len(in), in)
 	}
