@@ -47,8 +47,10 @@ func (ctl *controller) watchHealth(c *records.Cache, now time.Time) {
 
 // fault returns why a cache does not serve all of its keys, or "". A replica that is down or syncing is not a fault.
 func (ctl *controller) fault(c *records.Cache) string {
-	if c.Serverless != nil && ctl.gatewayFault(c) != "" {
-		return ctl.gatewayFault(c)
+	if c.Serverless != nil {
+		if fault := ctl.gatewayFault(c); fault != "" {
+			return fault
+		}
 	}
 	var witness *member
 	for _, sh := range c.Shards {
