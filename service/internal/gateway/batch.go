@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cachesrv/cachesrv/engine/changelog"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
@@ -187,11 +188,11 @@ func (c *Client) send(t *topology) {
 		if len(l.out) == 0 {
 			used = append(used, l)
 			if l.halted {
-				l.out, l.halted, l.resuming = appendWords(l.out, "RESUME"), false, true
+				l.out, l.halted, l.resuming = changelog.AppendText(l.out, "RESUME"), false, true
 			}
 		}
 		if k.ask != nil {
-			l.out = appendWords(l.out, "ASKING")
+			l.out = changelog.AppendText(l.out, "ASKING")
 		}
 		if request := b.requests[k.request[0]:k.request[1]:k.request[1]]; len(l.out) == 0 && len(request) > batchBuffer {
 			l.out = request // not copied; flush does not keep a buffer of this size

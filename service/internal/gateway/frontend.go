@@ -7,6 +7,7 @@ package gateway
 import (
 	"bytes"
 
+	"github.com/cachesrv/cachesrv/engine/changelog"
 	"github.com/cachesrv/cachesrv/engine/redis"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
@@ -44,7 +45,7 @@ func (c *Client) Queue(args ...[]byte) {
 		c.batch.addReply(resp.AppendError(nil, err.Error()), call{})
 		return
 	}
-	c.batch.add(appendCommand(c.batch.requests, args), callOf(route))
+	c.batch.add(changelog.AppendCommand(c.batch.requests, args), callOf(route))
 }
 
 func callOf(r redis.Route) call {
@@ -87,7 +88,7 @@ func (c *Client) broadcast(args [][]byte) ([][]byte, error) {
 		if t.complete {
 			var replies [][]byte
 			for _, n := range t.primaries {
-				c.batch.add(appendCommand(c.batch.requests, args), call{node: n, replies: 1, repeatable: !route.Writes})
+				c.batch.add(changelog.AppendCommand(c.batch.requests, args), call{node: n, replies: 1, repeatable: !route.Writes})
 			}
 			c.round(t, func(_ int, reply []byte) { replies = append(replies, bytes.Clone(reply)) })
 			c.batch.reset()

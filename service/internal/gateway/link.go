@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/changelog"
 	"github.com/cachesrv/cachesrv/service/internal/machine"
 )
 
@@ -120,7 +121,7 @@ func (g *Gateway) dial(n *node, mode linkMode, setup ...[]byte) (*link, error) {
 	if mode == toReplica {
 		capability = "gateway-reader"
 	}
-	commands := append([][]byte{appendWords(nil, "AUTH", s.User, s.Secret), appendWords(nil, "CLIENT", "CAPA", capability)}, setup...)
+	commands := append([][]byte{changelog.AppendText(nil, "AUTH", s.User, s.Secret), changelog.AppendText(nil, "CLIENT", "CAPA", capability)}, setup...)
 	if _, err := l.exchange(commands...); err != nil {
 		l.close()
 		return nil, err

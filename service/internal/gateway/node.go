@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/changelog"
 )
 
 type node struct {
@@ -94,7 +95,7 @@ func (n *node) doLocked(words ...string) (Reply, error) {
 		}
 		n.control = l
 	}
-	raw, err := n.control.exchange(appendWords(nil, words...))
+	raw, err := n.control.exchange(changelog.AppendText(nil, words...))
 	if err != nil {
 		if answered := replyError(""); !errors.As(err, &answered) || temporary(err) {
 			n.dropControl()

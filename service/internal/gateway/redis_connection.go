@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cachesrv/cachesrv/engine/changelog"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
@@ -183,7 +184,7 @@ func cmdHELLO(s *redisSession, args [][]byte) error {
 
 // hello answers with a node's version and modules, and the gateway's view of the rest.
 func (s *redisSession) hello() error {
-	raw, _ := s.roundTrip(call{replies: 1, repeatable: true}, appendWords(nil, "HELLO"))
+	raw, _ := s.roundTrip(call{replies: 1, repeatable: true}, changelog.AppendText(nil, "HELLO"))
 	if err := errorOf(raw); err != nil {
 		return err
 	}
@@ -222,7 +223,7 @@ func cmdPING(s *redisSession, args [][]byte) error {
 	case len(args) > 2:
 		return replyError("ERR wrong number of arguments for 'ping' command")
 	case !s.v3 && s.subscriptions.any():
-		return s.answer(appendWords(nil, "pong", string(bytes.Join(args[1:], nil))))
+		return s.answer(changelog.AppendText(nil, "pong", string(bytes.Join(args[1:], nil))))
 	case len(args) == 2:
 		return s.answer(resp.AppendBulk(nil, args[1]))
 	}

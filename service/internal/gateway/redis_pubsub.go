@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/changelog"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
@@ -153,7 +154,7 @@ func (s *redisSession) subscribe(kind, slot int, names []string) (*link, error) 
 func (l *link) changeSubscriptions(command string, names []string) (result error) {
 	l.leaving.Store(command == "sunsubscribe")
 	defer l.leaving.Store(false)
-	_, err := l.conn.Write(appendWords(appendWords(nil, append([]string{command}, names...)...), "RESUME"))
+	_, err := l.conn.Write(changelog.AppendText(changelog.AppendText(nil, append([]string{command}, names...)...), "RESUME"))
 	for err == nil {
 		var reply []byte
 		if reply, err = l.read(); err == nil {

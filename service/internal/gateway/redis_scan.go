@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/changelog"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
@@ -111,7 +112,7 @@ func (s *redisSession) scanOnce(cursor uint64, options [][]byte) []byte {
 		return nil
 	}
 	var raw []byte
-	s.c.batch.add(appendCommand(s.c.batch.requests, append([][]byte{[]byte(command), from}, options...)), call{node: owner.owner, replies: 1, repeatable: true})
+	s.c.batch.add(changelog.AppendCommand(s.c.batch.requests, append([][]byte{[]byte(command), from}, options...)), call{node: owner.owner, replies: 1, repeatable: true})
 	s.c.round(t, func(_ int, reply []byte) { raw = bytes.Clone(reply) })
 	s.c.batch.reset()
 	if raw == nil || g.topology.Load().epoch != t.epoch { // a new link has revealed that the node has restarted

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cachesrv/cachesrv/engine/changelog"
 	"github.com/cachesrv/cachesrv/engine/redis"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
@@ -271,7 +272,7 @@ func forward(s *redisSession, args [][]byte) error {
 func (s *redisSession) queue(args [][]byte) {
 	b, k := &s.c.batch, callOf(s.route)
 	k.size = s.size
-	b.add(appendCommand(s.tracking.appendPrefix(b.requests, &k), args), k)
+	b.add(changelog.AppendCommand(s.tracking.appendPrefix(b.requests, &k), args), k)
 }
 
 // forwardAlone forwards a request that may involve all shards, so it is ordered with all others.
@@ -282,7 +283,7 @@ func forwardAlone(s *redisSession, args [][]byte) error {
 	// The node calls the other shards, and reports an error if their slots are moving.
 	idempotent := s.route.Reads || strings.HasPrefix(s.route.Name, "cachesrv|invalidate")
 	for wait := (backoff{}); ; {
-		reply, _ := s.roundTrip(callOf(s.route), appendCommand(nil, args))
+		reply, _ := s.roundTrip(callOf(s.route), changelog.AppendCommand(nil, args))
 		if err := errorOf(reply); !idempotent || !temporary(err) || errors.Is(err, errUnavailable) || !s.c.hold(&wait) {
 			return s.answer(s.c.g.hideAddresses(reply))
 		}
@@ -337,13 +338,13 @@ func (s *redisSession) deliverBlocked(i int, reply []byte) {
 func (s *redisSession) connect(n *node, mode linkMode) (*link, error) {
 	var setup [][]byte
 	if s.v3 || mode == forMessages {
-		setup = append(setup, appendWords(nil, "HELLO", "3"))
+		setup = append(setup, changelog.AppendText(nil, "HELLO", "3"))
 	}
 	l, err := s.c.g.dial(n, mode, setup...)
 	if err != nil {
 		return nil, err
 	}
-	setup = [][]byte{appendWords(nil, "CACHESRV", "ASSUME", s.login.user, s.login.credential)}
+	setup = [][]byte{changelog.AppendText(nil, "CACHESRV", "ASSUME", s.login.user, s.login.credential)}
 	tracks := mode == toPrimary && s.tracking.on()
 	if tracks {
 		setup = append(setup, s.tracking.commands...)

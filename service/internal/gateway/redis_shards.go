@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cachesrv/cachesrv/engine/changelog"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
@@ -111,7 +112,7 @@ func combineNumbers(lists []Reply, fold func(a, b int64) int64) []byte {
 
 // SCRIPT LOAD script. One node checks the client's permission and the script.
 func cmdSCRIPTLOAD(s *redisSession, args [][]byte) error {
-	reply, _ := s.roundTrip(call{replies: 1, repeatable: true}, appendCommand(nil, args))
+	reply, _ := s.roundTrip(call{replies: 1, repeatable: true}, changelog.AppendCommand(nil, args))
 	if errorOf(reply) == nil {
 		if _, err := s.c.g.addScript(string(args[2])); err != nil {
 			return err
@@ -137,7 +138,7 @@ func cmdFUNCTIONChange(s *redisSession, args [][]byte) error {
 	s.c.g.functionsMu.Lock()
 	defer s.c.g.functionsMu.Unlock()
 	s.c.g.refresh()
-	reply, served := s.roundTrip(callOf(s.route), appendCommand(nil, args))
+	reply, served := s.roundTrip(callOf(s.route), changelog.AppendCommand(nil, args))
 	if errorOf(reply) == nil {
 		if err := s.c.copyFunctions(served.node); err != nil {
 			return err

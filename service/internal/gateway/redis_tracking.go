@@ -8,6 +8,8 @@ import (
 	"bytes"
 	"slices"
 	"time"
+
+	"github.com/cachesrv/cachesrv/engine/changelog"
 )
 
 const maxTrackingCommands = 1024
@@ -31,7 +33,7 @@ func (t *tracking) appendPrefix(b []byte, k *call) []byte {
 	}
 	t.chosen = false
 	k.replies++
-	return appendWords(b, "CLIENT", "CACHING", t.choice)
+	return changelog.AppendText(b, "CLIENT", "CACHING", t.choice)
 }
 
 // CLIENT TRACKING ON | OFF [PREFIX prefix ...] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]
@@ -68,7 +70,7 @@ func cmdCLIENTTRACKING(s *redisSession, args [][]byte) error {
 		return replyError("ERR too many CLIENT TRACKING ON commands on this connection")
 	}
 	s.c.dropLinks(func(l *link) bool { return l.mode == toPrimary })
-	next.commands, next.epoch = append(slices.Clip(before.commands), appendCommand(nil, args)), s.c.g.topology.Load().epoch
+	next.commands, next.epoch = append(slices.Clip(before.commands), changelog.AppendCommand(nil, args)), s.c.g.topology.Load().epoch
 	s.tracking = next
 	if err := s.connectTracking(); err != nil {
 		s.tracking = before

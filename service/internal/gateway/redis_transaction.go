@@ -7,6 +7,7 @@ package gateway
 import (
 	"errors"
 
+	"github.com/cachesrv/cachesrv/engine/changelog"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
@@ -36,7 +37,7 @@ func cmdMULTI(s *redisSession, _ [][]byte) error {
 	if s.watch.link != nil {
 		t.call.slot = s.watch.slot
 	}
-	t.requests = appendWords(s.tracking.appendPrefix(nil, &t.call), "MULTI")
+	t.requests = changelog.AppendText(s.tracking.appendPrefix(nil, &t.call), "MULTI")
 	s.multi = t
 	return s.answer(replyOK)
 }
@@ -68,7 +69,7 @@ func (s *redisSession) inTransaction(args [][]byte) error {
 		return errTooLarge
 	}
 	if !t.broken {
-		t.requests, t.sizes = appendCommand(t.requests, args), append(t.sizes, s.size)
+		t.requests, t.sizes = changelog.AppendCommand(t.requests, args), append(t.sizes, s.size)
 		t.call.slot, t.call.replies = max(t.call.slot, r.Slot), t.call.replies+1
 		t.call.kind, t.call.repeatable = max(t.call.kind, callOf(r).kind), t.call.repeatable && !r.Writes
 	}
@@ -94,7 +95,7 @@ func (s *redisSession) exec() error {
 	for _, size := range t.sizes {
 		s.c.chargeQueued(size)
 	}
-	t.requests = appendWords(t.requests, "EXEC")
+	t.requests = changelog.AppendText(t.requests, "EXEC")
 	t.call.size, t.call.pinned = s.size, s.watch.link
 	if t.call.pinned == nil {
 		if len(t.requests) >= maxBatchBytes {
@@ -120,7 +121,7 @@ func cmdWATCH(s *redisSession, args [][]byte) error {
 	if s.watch.link != nil && s.watch.slot != s.route.Slot {
 		return errCrossSlot
 	}
-	reply, served := s.roundTrip(call{slot: s.route.Slot, replies: 1, repeatable: true}, appendCommand(nil, args))
+	reply, served := s.roundTrip(call{slot: s.route.Slot, replies: 1, repeatable: true}, changelog.AppendCommand(nil, args))
 	if errorOf(reply) == nil {
 		s.watch = watch{served, s.route.Slot, s.watch.broken || s.watch.link != nil && s.watch.link != served}
 		s.chooseReadSource()
@@ -139,7 +140,7 @@ func (s *redisSession) unwatch() {
 	if watched == nil {
 		return
 	}
-	reply, _ := s.roundTrip(call{slot: s.watch.slot, pinned: watched, replies: 1, repeatable: true}, appendWords(nil, "UNWATCH"))
+	reply, _ := s.roundTrip(call{slot: s.watch.slot, pinned: watched, replies: 1, repeatable: true}, changelog.AppendText(nil, "UNWATCH"))
 	if errorOf(reply) != nil {
 		s.c.dropLinks(func(l *link) bool { return l == watched })
 	}

@@ -155,19 +155,3 @@ func hasCode(err error, codes ...string) bool {
 func temporary(err error) bool {
 	return hasCode(err, "HALTED", "MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN", "READONLY", "MASTERDOWN", "LOADING")
 }
-
-func appendCommand(b []byte, args [][]byte) []byte {
-	b = resp.AppendArray(b, len(args))
-	for _, a := range args {
-		b = resp.AppendBulk(b, a)
-	}
-	return b
-}
-
-func appendWords(b []byte, words ...string) []byte {
-	b = resp.AppendArray(b, len(words))
-	for _, word := range words {
-		b = resp.AppendBulkString(b, word)
-	}
-	return b
-}

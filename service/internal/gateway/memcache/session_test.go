@@ -98,7 +98,7 @@ func (c *testClient) cas(key string) uint64 {
 	return cas
 }
 
-// testClock stands still until it is advanced. It starts at the real time, since the node has its own clock.
+// testClock advances only when a test tells it to. It starts at the real time, since the node has its own clock.
 type testClock struct{ nanos atomic.Int64 }
 
 func newClock() *testClock {
