@@ -35,6 +35,9 @@ type Hello struct {
 	// Full requests a full sync even if a partial resync is possible.
 	Full bool
 
+	// Proof is what the primary must prove; nil: any server at the address is the primary.
+	Proof *Proof
+
 	// Proceed is called before PSYNC with the result of Ask; its error aborts the handshake. It may be nil.
 	Proceed func(*Answer) error
 
@@ -80,6 +83,13 @@ func (c *Conn) Greet(h *Hello) (*Answer, error) {
 	if err := c.login(h); err != nil {
 		return nil, err
 	}
+	proven := h.Proof == nil
+	if !proven {
+		var err error
+		if proven, err = c.identify(h.Proof); err != nil {
+			return nil, err
+		}
+	}
 	a := &Answer{}
 	if h.Ask && h.ID != "" {
 		if err := c.findFork(h, a); err != nil {
@@ -94,7 +104,10 @@ func (c *Conn) Greet(h *Hello) (*Answer, error) {
 	if err := c.introduce(h); err != nil {
 		return nil, err
 	}
-	return a, c.request(h, a)
+	if err := c.request(h, a); err != nil || proven {
+		return a, err
+	}
+	return a, h.Proof.confirmHistory(a.ID)
 }
 
 // login checks the connection with PING and authenticates. A primary that requires a password may refuse the PING.
@@ -204,10 +217,15 @@ func (c *Conn) request(h *Hello, a *Answer) error {
 			}
 		}
 		return nil
-	case strings.HasPrefix(text, "-NOMASTERLINK"), strings.HasPrefix(text, "-LOADING"):
+	case notReady(text):
 		return fmt.Errorf("%w: %s", ErrLater, text[1:])
 	}
 	return refusal("PSYNC", text)
+}
+
+// notReady reports whether a reply asks the replica to retry later.
+func notReady(text string) bool {
+	return strings.HasPrefix(text, "-NOMASTERLINK") || strings.HasPrefix(text, "-LOADING")
 }
 
 const idBytes = 40
