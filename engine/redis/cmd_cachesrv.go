@@ -9,13 +9,14 @@ import (
 	"github.com/cachesrv/cachesrv/engine/insight"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/iam"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/introspect"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/keyevents"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/tags"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/tenants"
 )
 
 func cachesrvCommands() []*command.Row {
-	return []*command.Row{{Name: "cachesrv", Arity: -2, Group: "server", Since: "7.2.0", Cost: "Depends on the subcommand.", Sum: "Commands specific to cachesrv.", Subs: slices.Concat(tags.Subcommands(), keyevents.Subcommands(), iam.Subcommands(server(cmdCACHESRVVERIFY), server(cmdCACHESRVASSUME)), []*command.Row{
+	return []*command.Row{{Name: "cachesrv", Arity: -2, Group: "server", Since: "7.2.0", Cost: "Depends on the subcommand.", Sum: "Commands specific to cachesrv.", Subs: slices.Concat(tags.Subcommands(), keyevents.Subcommands(), introspect.StateRows(), iam.Subcommands(server(cmdCACHESRVVERIFY), server(cmdCACHESRVASSUME)), []*command.Row{
 		{Name: "top", Arity: -2, Flags: command.Admin | command.NoScript | command.NoMulti | command.Loading | command.Stale, Run: server(cmdCACHESRVTOP), Since: "7.2.0",
 			Syntax: `[section:<PREFIXES | BIGKEYS | HOTKEYS | TYPES>] ["COUNT" count:int]`, Cost: "O(N) with up to 16,384 keys, else O(1)",
 			Tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
@@ -109,6 +110,8 @@ func cmdCACHESRVHELP(c *client) error {
 		"    Append the events expired, evicted and deleted to a stream.",
 		"INVALIDATE <tag> [<tag> ...]", "    Delete the keys that have one of the tags.",
 		"INVALIDATE-PREFIX <prefix>", "    Delete the keys with the prefix in the background.",
+		"KEY-STATE <key>", "    Export the state of a key other than its value, such as its tags, as commands.",
+		"STATE LIST | TYPES | EXPORT <state> <cursor> [COUNT <count>]", "    List the kinds of state or the data types, or export one kind of state as commands.",
 		"TAG <key> <tag> [<tag> ...]", "    Add tags to a key.",
 		"TAGS <key>", "    List the tags of a key.",
 		"LIMIT SET <user> [COMMANDS <n>] [BYTES <n>] [CONNECTIONS <n>] [VALUE-SIZE <bytes>] | DEL <user> | LIST", "    Limit a user; rates are per second.",

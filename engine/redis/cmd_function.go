@@ -77,7 +77,17 @@ func cmdFCALL(c *client) error {
 
 // changeFunctions replaces the libraries and counts the change.
 func (c *client) changeFunctions(f func(*scriptstore.LibrarySet) (*scriptstore.LibrarySet, error)) error {
-	err := c.e.scripts.functions.Change(f)
+	err := c.e.scripts.functions.Change(func(old *scriptstore.LibrarySet) (*scriptstore.LibrarySet, error) {
+		set, err := f(old)
+		if err == nil && c.Server.Cluster {
+			for _, lib := range old.Libs {
+				if set.Library(lib.Name) == nil {
+					c.Server.Dropped.Add(functionsState, 0, lib.Name)
+				}
+			}
+		}
+		return set, err
+	})
 	if err == nil {
 		c.Changed(1)
 	}

@@ -218,7 +218,18 @@ func (l *labels) add(text string) string {
 func (l *labels) Close() { l.closed = true }
 
 func labelsAux(afterKeys bool) *command.Aux {
+	const appends = "JAR.LABEL is not idempotent"
 	return &command.Aux{
+		Name: "labels", Scope: command.OneShard, Record: labelsRecord(afterKeys), Journal: []string{"jar.label"},
+		NotGiven: appends, NotCopied: appends, Digest: command.DigestOfCreate,
+		Entries: func(s *command.Server) []command.Entry {
+			return []command.Entry{{Create: command.Words("JAR.LABEL", labelsOf(s).add(""))}}
+		},
+	}
+}
+
+func labelsRecord(afterKeys bool) *command.Record {
+	return &command.Record{
 		Module: "jar-label", AfterKeys: afterKeys,
 		Save: func(s *command.Server) (func(*rdb.Writer), int) {
 			text := labelsOf(s).add("")
@@ -236,9 +247,6 @@ func labelsAux(afterKeys bool) *command.Aux {
 			l.mu.Lock()
 			defer l.mu.Unlock()
 			l.text = ""
-		},
-		Commands: func(s *command.Server) [][][]byte {
-			return [][][]byte{words([]string{"JAR.LABEL", labelsOf(s).add("")})}
 		},
 	}
 }
@@ -282,7 +290,7 @@ func jarFamily(afterKeys bool) command.Family {
 		Category: "jar",
 		Module:   command.Module{Name: "Jar", Version: 10203},
 		Start:    func(*command.Server) (command.State, error) { return &labels{}, nil },
-		Aux:      labelsAux(afterKeys),
+		Aux:      []*command.Aux{labelsAux(afterKeys)},
 	}
 }
 

@@ -68,7 +68,7 @@ func families() []command.Family {
 
 // serverFamily holds the commands of this package, which need more of the client and the engine than a Context exposes.
 func serverFamily() command.Family {
-	return command.Family{Commands: slices.Concat(
+	return command.Family{Aux: scriptingStates(), Commands: slices.Concat(
 		connectionCommands(),
 		transactionCommands(),
 		evalCommands(),

@@ -33,7 +33,7 @@ func (r *rig) content(tx *core.Tx) map[string]string {
 
 // peeks are commands that look at a key without it counting as an access, so that their touch leaves no trace. The
 // build with arenadebug catches them: there the store panics when a key's shard is not locked.
-var peeks = []string{"cachesrv|tag", "cachesrv|tags", "cachesrv|tags-dropped", "cachesrv|event-added", "exists", "ttl", "pttl", "expiretime", "pexpiretime", "type", "object|encoding", "object|freq", "object|idletime", "object|refcount", "memory|usage", "watch"}
+var peeks = []string{"cachesrv|tag", "cachesrv|tags", "cachesrv|key-state", "cachesrv|tags-dropped", "cachesrv|event-added", "exists", "ttl", "pttl", "expiretime", "pexpiretime", "type", "object|encoding", "object|freq", "object|idletime", "object|refcount", "memory|usage", "watch"}
 
 // typical are arguments of commands that random words seldom make sense for.
 var typical = map[string]string{

@@ -65,7 +65,7 @@ var clientCommands = strings.Fields(`
 	acl|cat acl|dryrun acl|genpass acl|getuser acl|help acl|list acl|log acl|users acl|whoami cachesrv|top
 	cachesrv|tag cachesrv|tags cachesrv|invalidate cachesrv|invalidate-prefix cachesrv|events
 	cachesrv|tags-dropped cachesrv|prefix-done cachesrv|event-added cachesrv|event-done
-	cachesrv|limit cachesrv|quota cachesrv|assume cachesrv|verify cachesrv|watch-memory
+	cachesrv|limit cachesrv|quota cachesrv|assume cachesrv|verify cachesrv|watch-memory cachesrv|state cachesrv|key-state
 	cachesrv|advise cachesrv|help command command|count command|docs command|getkeys command|getkeysandflags
 	command|help command|info command|list commandlog|get commandlog|len commandlog|reset commandlog|help dbsize
 	hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop

@@ -24,8 +24,8 @@ type Family struct {
 	Start func(s *Server) (State, error)
 	// Flushed is called after FLUSHDB, or with a negative db after FLUSHALL. tx holds the store exclusively.
 	Flushed func(s *Server, tx *core.Tx, db int)
-	// Aux persists and replicates that state.
-	Aux *Aux
+	// Aux describes each kind of state that is not a key's value.
+	Aux []*Aux
 }
 
 // Module is the name and version of a Redis module whose commands a family implements.
@@ -34,11 +34,12 @@ type Module struct {
 	Version int // 80800 for 8.8.0
 }
 
-// Aux describes a family's auxiliary record, which holds state that belongs to no key. Snapshots, full syncs and the
-// memory file include it; slot migration has only Migrates.
-type Aux struct {
-	Module    string // the record's module type name
+// Record is how snapshots, full syncs and the memory file keep state that is not a key's value: as a module's auxiliary
+// record (Save and Load), as plain auxiliary fields (SaveFields and LoadFields), or as function libraries.
+type Record struct {
+	Module    string // the type name of the module record, if Save writes or Load reads one
 	AfterKeys bool   // it stands after the keys, and is written without any lock; otherwise it must be small
+	Libraries bool   // RDB files have an opcode for it, which package snapshot reads and writes
 
 	// Save captures the state and returns a function that writes its fields, or nil if there is nothing to save. It
 	// must be quick, since a snapshot calls it with the store held exclusively. It is also called without that lock,
@@ -57,11 +58,10 @@ type Aux struct {
 	LoadFields func(s *Server) (read func(name, value string) error, install func(tx *core.Tx))
 	// Clear drops the state before a full sync or a reload replaces the dataset. tx holds the store exclusively.
 	Clear func(s *Server, tx *core.Tx)
-	// Commands recreate the state in an AOF that has no RDB preamble. The store is held exclusively.
-	Commands func(s *Server) [][][]byte
-	// Migrates, which is optional, returns those of them that the target of a slot migration gets, maybe repeatedly.
-	Migrates func(s *Server) [][][]byte
-	// Backlog, which is optional, returns the number of background writes that must reach the keys before the shard gives
-	// up its last slot. inUse is false if there are none and no change can cause one.
-	Backlog func(s *Server) (writes int, inUse bool)
+}
+
+func (r *Record) complete() bool {
+	forms := FlagOf(r.Libraries) + FlagOf(r.Save != nil) + FlagOf(r.SaveFields != nil)
+	return forms == 1 && r.Clear != nil && (r.SaveFields == nil) == (r.LoadFields == nil) && (r.Save == nil || r.Load != nil) &&
+		(r.Load == nil || rdb.ModuleType{Name: r.Module}.Valid())
 }

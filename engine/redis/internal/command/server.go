@@ -43,6 +43,7 @@ type Server struct {
 	Quotas        quota.Manager
 	RoomWait      memwait.Gate
 	Events        Events
+	Dropped       Dropped
 	ExpiredFields atomic.Int64
 	indexHeap     atomic.Int64 // see CountIndexMemory
 

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 	"github.com/cachesrv/cachesrv/engine/redis/syntax"
 )
 
@@ -46,6 +45,7 @@ func NewTable(families []Family) *Table {
 		t.place(cmd)
 	}
 	t.Multi, t.Exec = t.Find([]byte("multi")), t.Find([]byte("exec"))
+	t.checkAux()
 	return t
 }
 
@@ -54,9 +54,6 @@ func (t *Table) addFamily(f Family) {
 	t.All = append(t.All, f.Commands...)
 	if f.Module.Name != "" && !slices.ContainsFunc(t.Modules, func(m Module) bool { return m.Name == f.Module.Name }) {
 		t.Modules = append(t.Modules, f.Module)
-	}
-	if a := f.Aux; a != nil && (!rdb.ModuleType{Name: a.Module}.Valid() || (a.Save == nil) == (a.SaveFields == nil || a.LoadFields == nil) || a.Load == nil || a.Clear == nil || a.Commands == nil) {
-		panic("redis: incomplete auxiliary record: " + a.Module)
 	}
 	cat := t.category(f.Category)
 	for _, cmd := range f.Commands {
@@ -254,13 +251,4 @@ func (t *Table) Original(name string) *Row {
 		return t.own[name]
 	}
 	return t.Find([]byte(name))
-}
-
-// EachAux yields the families' descriptions of their records.
-func (t *Table) EachAux(yield func(*Aux) bool) {
-	for i := range t.Families {
-		if aux := t.Families[i].Aux; aux != nil && !yield(aux) {
-			return
-		}
-	}
 }

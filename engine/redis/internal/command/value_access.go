@@ -15,7 +15,7 @@ var headerCommands = []string{
 	"del", "unlink", "exists", "touch", "type", "watch", "keys", "scan", "clusterscan", "randomkey",
 	"expire", "pexpire", "expireat", "pexpireat", "persist", "ttl", "pttl", "expiretime", "pexpiretime",
 	"setex", "psetex", "setnx", "mset", "msetnx", "msetex", "restore", "restore-asking",
-	"object|idletime", "object|freq", "cluster|getkeysinslot",
+	"object|idletime", "object|freq", "cluster|getkeysinslot", "cachesrv|state", "cachesrv|key-state",
 }
 
 // AccessOf returns the function that tells how a request of a command gets cold values.

@@ -117,7 +117,10 @@ func (r *rule) kindNames() (names [][]byte) {
 }
 
 // record returns the command that sets the rule.
-func (r *rule) record() [][]byte {
+func (r *rule) record() [][]byte { return command.Scope("events", r.db, r.arguments()...) }
+
+// arguments returns those of CACHESRV EVENTS that set the rule.
+func (r *rule) arguments() [][]byte {
 	args := append([][]byte{[]byte("SET"), []byte(r.stream), []byte("PREFIX"), r.prefix, []byte("ON")}, r.kindNames()...)
 	if r.withValue {
 		args = append(args, []byte("WITHVALUE"))
@@ -125,7 +128,7 @@ func (r *rule) record() [][]byte {
 	if r.maxLen > 0 {
 		args = append(args, []byte("MAXLEN"), command.Number(r.maxLen))
 	}
-	return command.Scope("events", r.db, args...)
+	return args
 }
 
 // CACHESRV EVENTS SET stream [PREFIX prefix] [ON event [event …]] [WITHVALUE] [MAXLEN length] | DEL stream | LIST
@@ -189,6 +192,9 @@ func (s *state) change(c *command.Context, t target, r *rule, record [][]byte) (
 			if found = s.replace(c.Tx, t, r); found || r != nil {
 				c.Changed(1)
 				c.Tell(record...)
+			}
+			if found && r == nil {
+				c.Server.Dropped.Add(rulesState, t.db, t.stream)
 			}
 		})
 	})

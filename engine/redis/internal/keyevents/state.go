@@ -12,21 +12,47 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/internal/worker"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
-	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
 // Family returns the state behind Subcommands.
 func Family() command.Family {
-	return command.Family{Start: start, Aux: &command.Aux{
-		Module:     "keyevents",
-		SaveFields: save,
-		LoadFields: load,
-		Load:       func(*command.Server, *rdb.Reader) (func(*core.Tx), error) { return nil, rdb.ErrUnsupported },
-		Clear:      clearAll,
-		Commands:   commands,
-		Migrates:   ruleRecords,
-		Backlog:    backlog,
-	}}
+	record := &command.Record{SaveFields: save, LoadFields: load, Clear: clearAll}
+	const delivered = "their server appends them to a stream, which is a key"
+	return command.Family{Start: start, Aux: []*command.Aux{{
+		Name: rulesState, Scope: command.EveryShard, Entries: ruleEntries,
+		Record:   record,
+		Journal:  []string{"cachesrv|events"},
+		NewShard: command.Adopted,
+		Copy:     command.AfterKeys,
+		Digest:   command.DigestOfCreate,
+	}, {
+		Name: "pending-events", Scope: command.OneShard, Entries: queueEntries,
+		Record: record, Rewrite: pendingRecords,
+		Journal:  []string{"cachesrv|event-added", "cachesrv|event-done"},
+		NewShard: command.Drained, Backlog: backlog,
+		NotCopied:   delivered,
+		NotCompared: delivered,
+	}}}
+}
+
+const rulesState = "event-rules"
+
+func ruleEntries(server *command.Server) (list []command.Entry) {
+	for _, r := range command.StateOf[*state](server).current() {
+		list = append(list, command.Entry{DB: r.db, Name: r.stream,
+			Create: append(command.Words("CACHESRV", "EVENTS"), r.arguments()...), CreateRecord: r.record(),
+			Remove:       command.Words("CACHESRV", "EVENTS", "DEL", r.stream),
+			RemoveRecord: command.Scope("events", r.db, command.Words("DEL", r.stream)...)})
+	}
+	return list
+}
+
+// queueEntries has one entry for each stream with pending events.
+func queueEntries(server *command.Server) (list []command.Entry) {
+	for _, t := range command.StateOf[*state](server).outbox.targets() {
+		list = append(list, command.Entry{DB: t.db, Name: t.stream})
+	}
+	return list
 }
 
 type state struct {
@@ -113,8 +139,7 @@ func (e *event) saved() [][]byte {
 	return r.record(*e)
 }
 
-func commands(server *command.Server) [][][]byte {
-	list := ruleRecords(server)
+func pendingRecords(server *command.Server) (list [][][]byte) {
 	for _, e := range command.StateOf[*state](server).outbox.all() {
 		list = append(list, e.saved())
 	}

@@ -219,6 +219,16 @@ func (s *Cache) Flush() {
 	s.evaluated, s.loaded = scriptQueue{}, scriptQueue{}
 }
 
+// Each visits all scripts. pinned is true for those of SCRIPT LOAD. f must not use the cache.
+func (s *Cache) Each(f func(sc *Entry, pinned bool)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.bySHA.Range(func(_ string, sc *Entry) bool {
+		f(sc, sc.pinned)
+		return true
+	})
+}
+
 // Sums are the number of scripts and the bytes of their texts.
 func (s *Cache) Sums() (n, bytes int) {
 	s.mu.Lock()

@@ -10,6 +10,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/pack"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/scriptstore"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
@@ -24,7 +25,10 @@ type auxRecord struct {
 
 // captureAux returns the records of the families that have something to save.
 func (mgr *Manager) captureAux() (records []auxRecord) {
-	for aux := range mgr.table.EachAux {
+	for aux := range mgr.table.EachRecord {
+		if aux.Libraries {
+			continue
+		}
 		if aux.SaveFields != nil {
 			if fields := aux.SaveFields(mgr.shared); fields != nil {
 				records = append(records, auxRecord{fields: fields})
@@ -61,8 +65,8 @@ func (mgr *Manager) AuxLoader() *AuxLoader { return &AuxLoader{table: mgr.table,
 
 // Read is the ModuleAux of an rdb.FileReader.
 func (l *AuxLoader) Read(f *rdb.Reader) error {
-	for aux := range l.table.EachAux {
-		if aux.Module != f.Module.Name {
+	for aux := range l.table.EachRecord {
+		if aux.Load == nil || aux.Module != f.Module.Name {
 			continue
 		}
 		install, err := aux.Load(l.server, f)
@@ -83,7 +87,7 @@ func (l *AuxLoader) ReadField(name, value string) error {
 		return nil
 	}
 	if l.readers == nil {
-		for aux := range l.table.EachAux {
+		for aux := range l.table.EachRecord {
 			if aux.LoadFields != nil {
 				read, install := aux.LoadFields(l.server)
 				l.readers, l.installs = append(l.readers, read), append(l.installs, install)
@@ -96,6 +100,13 @@ func (l *AuxLoader) ReadField(name, value string) error {
 		}
 	}
 	return nil
+}
+
+// addLibraries makes Install replace the function libraries.
+func (l *AuxLoader) addLibraries(functions *scriptstore.Functions, set *scriptstore.LibrarySet) {
+	l.installs = append(l.installs, func(*core.Tx) {
+		_ = functions.Change(func(*scriptstore.LibrarySet) (*scriptstore.LibrarySet, error) { return set, nil })
+	})
 }
 
 // Install applies the records. tx holds the store exclusively.
@@ -118,7 +129,7 @@ func (l *AuxLoader) EnterAndInstall() {
 
 // ClearAux drops the families' state along with the dataset. tx holds the store exclusively.
 func (mgr *Manager) ClearAux(tx *core.Tx) {
-	for aux := range mgr.table.EachAux {
+	for aux := range mgr.table.EachRecord {
 		aux.Clear(mgr.shared, tx)
 	}
 }

@@ -74,8 +74,8 @@ func (l *Loader) Load(r io.Reader) (rest io.Reader, err error) {
 	if l.failed.Load() {
 		return nil, l.err
 	}
-	if libs := l.Libs; !l.Staged && libs != mgr.functions.Load() {
-		_ = mgr.functions.Change(func(*scriptstore.LibrarySet) (*scriptstore.LibrarySet, error) { return libs, nil })
+	if l.Staged || l.Libs != mgr.functions.Load() {
+		l.Records.addLibraries(mgr.functions, l.Libs)
 	}
 	if n := l.skipped.Load(); n > 0 {
 		mgr.log.Warn("Keys of unknown modules were skipped, and will be missing from the next snapshot", "keys", n)
@@ -334,5 +334,4 @@ func (mgr *Manager) Clear() {
 		mgr.ClearAux(t)
 	})
 	t.Leave()
-	_ = mgr.functions.Change(func(*scriptstore.LibrarySet) (*scriptstore.LibrarySet, error) { return scriptstore.NoLibraries, nil })
 }

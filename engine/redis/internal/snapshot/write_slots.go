@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // WriteSlots is WriteCommands for selected slots, without the functions. rest is called between batches of the scan.
@@ -19,10 +20,10 @@ func (mgr *Manager) WriteSlots(ctx context.Context, w io.Writer, slots *core.Slo
 // beginSlots writes the families' state that the target needs besides the keys.
 func (s *snapshotWriter) beginSlots() {
 	for aux := range s.mgr.table.EachAux {
-		if aux.Migrates == nil {
+		if aux.NewShard != command.Streamed && (aux.NewShard != command.Adopted || !command.IsPrivate(append(aux.Commands(s.mgr.shared), command.Words("-"))[0])) {
 			continue
 		}
-		for _, words := range aux.Migrates(s.mgr.shared) {
+		for _, words := range aux.Commands(s.mgr.shared) {
 			s.words(words...)
 		}
 	}

@@ -3,7 +3,9 @@
 package tags
 
 import (
+	"bytes"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -11,20 +13,51 @@ import (
 	"github.com/cachesrv/cachesrv/engine/internal/invalidation"
 	"github.com/cachesrv/cachesrv/engine/internal/worker"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
-	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
 // Family returns the state behind Subcommands. Snapshots write the tags of a key next to the key.
 func Family() command.Family {
-	return command.Family{Start: start, Aux: &command.Aux{
-		Module:     "cachetags",
-		SaveFields: save,
-		LoadFields: load,
-		Load:       func(*command.Server, *rdb.Reader) (func(*core.Tx), error) { return nil, rdb.ErrUnsupported },
-		Clear:      func(s *command.Server, _ *core.Tx) { command.StateOf[*state](s).prefixes.Clear() },
-		Commands:   unfinished,
-		Migrates:   unfinished,
-	}}
+	record := &command.Record{SaveFields: save, LoadFields: load,
+		Clear: func(s *command.Server, _ *core.Tx) { command.StateOf[*state](s).prefixes.Clear() }}
+	return command.Family{Start: start, Aux: []*command.Aux{{
+		Name: "tags", Scope: command.PerKey, OfKey: tagCommand,
+		InUse:    func(s *command.Server, db int) bool { return s.Tags.View()[db] != nil },
+		Record:   record,
+		Journal:  []string{"cachesrv|tag", "cachesrv|tags-dropped"},
+		NewShard: command.WithKeys,
+		Copy:     command.AfterKeys, Probe: []string{"CACHESRV", "TAGS"},
+		Digest: digestOfTags,
+	}, {
+		Name: "prefix-invalidations", Scope: command.OneShard, Entries: jobEntries,
+		Record:      record,
+		Journal:     []string{"cachesrv|invalidate-prefix", "cachesrv|prefix-done"},
+		NewShard:    command.Streamed,
+		Copy:        command.AfterKeys,
+		NotCompared: "each server finishes them on its own, and then has the same keys",
+	}}}
+}
+
+// tagCommand returns the command that gives a key its tags.
+func tagCommand(s *command.Server, db int, k core.Key) [][]byte {
+	tags := s.Tags.View().Of(db, k)
+	if tags == nil {
+		return nil
+	}
+	return slices.Concat(command.Words("CACHESRV", "TAG"), [][]byte{k.Name}, tags)
+}
+
+// digestOfTags ignores the order in which the tags were added.
+func digestOfTags(e command.Entry) string {
+	e.Create = slices.SortedFunc(slices.Values(e.Create[3:]), bytes.Compare)
+	return command.DigestOfCreate(e)
+}
+
+func jobEntries(s *command.Server) (list []command.Entry) {
+	for _, j := range command.StateOf[*state](s).prefixes.Jobs() {
+		list = append(list, command.Entry{DB: j.DB, Name: string(j.Prefix),
+			Create: command.Words("CACHESRV", "INVALIDATE-PREFIX", string(j.Prefix)), CreateRecord: command.Scope("invalidate-prefix", j.DB, j.Prefix)})
+	}
+	return list
 }
 
 type state struct {
@@ -113,8 +146,8 @@ func (s *state) scan() error {
 
 // unfinished returns the records that start the current jobs.
 func unfinished(server *command.Server) (list [][][]byte) {
-	for _, j := range command.StateOf[*state](server).prefixes.Jobs() {
-		list = append(list, command.Scope("invalidate-prefix", j.DB, j.Prefix))
+	for _, e := range jobEntries(server) {
+		list = append(list, e.Creation())
 	}
 	return list
 }

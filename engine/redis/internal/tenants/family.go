@@ -5,6 +5,7 @@ package tenants
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -19,21 +20,33 @@ const maxDefinitions = 10_000
 
 // Family has the state and its persistence. The rows are subcommands of CACHESRV.
 func Family() command.Family {
+	record := &command.Record{SaveFields: saveFields, LoadFields: loadFields, Clear: func(s *command.Server, tx *core.Tx) {
+		s.Quotas.Define(tx, nil)
+		LimitsOf(s).define(nil)
+	}}
+	describe := func(name, sub string) *command.Aux {
+		return &command.Aux{
+			Name: name, Scope: command.EveryShard, Entries: func(s *command.Server) []command.Entry { return entries(s, sub) },
+			Record:   record,
+			Journal:  []string{"cachesrv|" + sub},
+			NewShard: command.Adopted,
+			Copy:     command.AfterKeys,
+			Digest:   command.DigestOfCreate,
+		}
+	}
 	return command.Family{
 		Start: func(s *command.Server) (command.State, error) {
 			s.Quotas.Start(s.Store, s.Settings, s.Log)
 			return &state{server: s, limits: Limits{masterUser: s.Settings.Value("masteruser").Text}}, nil
 		},
-		Aux: &command.Aux{
-			Module: "cs-tenant", SaveFields: saveFields, LoadFields: loadFields, Commands: records, Migrates: records,
-			Load: func(*command.Server, *rdb.Reader) (func(*core.Tx), error) { return nil, rdb.ErrUnsupported },
-			Clear: func(s *command.Server, tx *core.Tx) {
-				s.Quotas.Define(tx, nil)
-				LimitsOf(s).define(nil)
-			},
-		},
+		Aux: []*command.Aux{describe(quotasState, "quota"), describe(limitsState, "limit")},
 	}
 }
+
+const (
+	quotasState = "quotas"
+	limitsState = "limits"
+)
 
 const rowFlags = command.Write | command.NoData | command.Admin | command.NoScript | command.Callable
 
@@ -106,13 +119,17 @@ func definitions(s *command.Server) (list []definition) {
 	return list
 }
 
-func records(s *command.Server) (list [][][]byte) {
+// entries returns the definitions that one subcommand has made.
+func entries(s *command.Server, sub string) (list []command.Entry) {
+	name := command.Words("CACHESRV", strings.ToUpper(sub))
 	for _, d := range definitions(s) {
-		record := command.Private(d.sub, []byte("SET"))
-		for _, word := range d.words {
-			record = append(record, []byte(word))
+		if d.sub != sub {
+			continue
 		}
-		list = append(list, record)
+		set, del := command.Words(append([]string{"SET"}, d.words...)...), command.Words("DEL", d.words[0])
+		list = append(list, command.Entry{Name: d.words[0],
+			Create: slices.Concat(name, set), CreateRecord: command.Private(sub, set...),
+			Remove: slices.Concat(name, del), RemoveRecord: command.Private(sub, del...)})
 	}
 	return list
 }

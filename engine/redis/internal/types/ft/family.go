@@ -23,8 +23,7 @@ func Family() command.Family {
 		Module:   command.Module{Name: "search", Version: 80800},
 		Start:    start,
 		Flushed:  flushed,
-		Aux: &command.Aux{Module: redisModule, Load: loadRedisRecord, Clear: dropAll, Commands: definitionCommands,
-			SaveFields: saveFields, LoadFields: loadFields},
+		Aux:      states(),
 	}
 }
 

@@ -153,15 +153,3 @@ func joinPieces(pieces []string) []byte {
 	}
 	return b
 }
-
-// definitionCommands recreate the catalog in an AOF that has no RDB preamble.
-func definitionCommands(server *command.Server) (commands [][][]byte) {
-	c := command.StateOf[*state](server).catalog.Load()
-	for _, e := range c.list {
-		commands = append(commands, toWords(append([]string{"FT._CREATEIFNX"}, e.words...)...))
-		for _, alias := range c.aliasesOf(e) {
-			commands = append(commands, toWords("FT._ALIASADDIFNX", alias, e.def.Name))
-		}
-	}
-	return commands
-}

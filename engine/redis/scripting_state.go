@@ -1,0 +1,62 @@
+// Function libraries and cached scripts as registered state.
+
+package redis
+
+import (
+	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/scriptstore"
+)
+
+const functionsState = "functions"
+
+func scriptingStates() []*command.Aux {
+	const cache = "it is a cache, as in Redis: clients load a script again after NOSCRIPT"
+	return []*command.Aux{{
+		Name: functionsState, Scope: command.EveryShard, Entries: libraryEntries,
+		Record:   &command.Record{Libraries: true, Clear: clearLibraries},
+		Journal:  []string{"function|load", "function|delete", "function|flush", "function|restore"},
+		NewShard: command.Adopted,
+		Copy:     command.BeforeKeys, Probe: []string{"FUNCTION", "LIST"},
+		Digest: command.DigestOfCreate,
+	}, {
+		Name: "scripts", Scope: command.EveryShard, Entries: scriptEntries,
+		NotSaved:      cache,
+		NotReplicated: cache,
+		NewShard:      command.Warmed, Warm: warmScript,
+		Copy:        command.BeforeKeys,
+		NotCompared: "each server evicts scripts on its own",
+	}}
+}
+
+func scriptingOf(s *command.Server) *scripting { return s.Engine.(host).scripts }
+
+func libraryEntries(s *command.Server) (list []command.Entry) {
+	for _, lib := range scriptingOf(s).functions.Load().Libs {
+		list = append(list, command.Entry{Name: lib.Name,
+			Create: command.Words("FUNCTION", "LOAD", "REPLACE", lib.Source), Remove: command.Words("FUNCTION", "DELETE", lib.Name)})
+	}
+	return list
+}
+
+func clearLibraries(s *command.Server, _ *core.Tx) {
+	_ = scriptingOf(s).functions.Change(func(*scriptstore.LibrarySet) (*scriptstore.LibrarySet, error) { return scriptstore.NoLibraries, nil })
+}
+
+// scriptEntries gives a script that came with EVAL that command as its record, so that it stays evictable on another shard.
+func scriptEntries(s *command.Server) (list []command.Entry) {
+	scriptingOf(s).cache.Each(func(sc *scriptstore.Entry, pinned bool) {
+		e := command.Entry{Name: sc.SHA, Create: command.Words("SCRIPT", "LOAD", sc.Source)}
+		if !pinned {
+			e.CreateRecord = [][]byte{[]byte("EVAL"), e.Create[2]}
+		}
+		list = append(list, e)
+	})
+	return list
+}
+
+func warmScript(s *command.Server, e command.Entry) error {
+	words := e.Creation()
+	_, err := scriptingOf(s).cache.Text(words[len(words)-1], command.EqualFold(words[0], "script"))
+	return err
+}
