@@ -42,6 +42,9 @@ type Tags struct {
 
 	mu     sync.Mutex // serializes replacements of spaces; a leaf
 	spaces atomic.Pointer[View]
+
+	capture atomic.Pointer[Capture] // of the running snapshot
+	epoch   atomic.Uint64           // of the latest capture
 }
 
 // View maps database numbers to their tags. The map is immutable, so that a snapshot that holds it is not affected by
@@ -51,7 +54,7 @@ type View map[int]*space
 type space [stripes]stripe
 
 type stripe struct {
-	mu    sync.Mutex // guards the stripe and its entries and tags; a leaf
+	mu    sync.Mutex // guards the stripe and its entries and tags
 	keys  map[string]*entry
 	tags  map[string]*tag
 	bytes int64
@@ -61,6 +64,7 @@ type stripe struct {
 type entry struct {
 	name  string
 	links []link
+	epoch uint64 // see Capture
 }
 
 type link struct {
@@ -169,7 +173,7 @@ func (x *Tags) Add(db int, k core.Key, tags [][]byte) (added int, err error) {
 	defer s.mu.Unlock()
 	e := s.keys[string(k.Name)]
 	if e == nil {
-		e = &entry{name: string(k.Name)}
+		e = &entry{name: string(k.Name), epoch: x.epoch.Load()}
 	}
 	var fresh [][]byte
 	for _, t := range tags {
@@ -184,6 +188,7 @@ func (x *Tags) Add(db int, k core.Key, tags [][]byte) (added int, err error) {
 		}
 	}
 	before := s.bytes
+	x.preserve(s, e)
 	for _, t := range fresh {
 		s.link(e, t)
 	}
@@ -219,6 +224,7 @@ func (x *Tags) Drop(db int, k core.Key) bool {
 	defer s.mu.Unlock()
 	e := s.keys[string(k.Name)]
 	if e != nil {
+		x.preserve(s, e)
 		x.count(-s.remove(e))
 		s.shrink()
 	}
@@ -336,6 +342,7 @@ func (x *Tags) Flushed(db int, slots *core.Slots) {
 		} else {
 			for name, e := range s.keys {
 				if slots.Has(core.Slot([]byte(name))) {
+					x.preserve(s, e)
 					x.count(-s.remove(e))
 				}
 			}

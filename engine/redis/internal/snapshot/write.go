@@ -55,8 +55,8 @@ type recordWriter struct {
 	c   *command.Context // reads the values
 	use bool             // keep when or how often keys were used
 
-	modules []auxRecord       // captured when the file began
-	tags    invalidation.View // likewise
+	modules []auxRecord           // captured when the file began
+	tags    *invalidation.Capture // likewise
 
 	commands bool // keys as commands that make them, not as records
 	commandForm
@@ -116,6 +116,7 @@ func (s *snapshotWriter) run(ctx context.Context, w io.Writer, began func()) (er
 		s.begin()
 	})
 	mgr.host.StreamLock().Unlock()
+	defer s.tags.Release()
 	if err == nil {
 		walk.Between = s.between
 		err = walk.Run(s.ctx)
@@ -141,9 +142,8 @@ func (s *snapshotWriter) snapshot(apart core.Apart, began func()) (*core.Snapsho
 // begin writes what comes before the keys.
 func (s *snapshotWriter) begin() {
 	s.count()
-	if tags := s.mgr.shared.Tags; tags != nil {
-		s.tags, s.aside.w.tags = tags.View(), tags.View()
-	}
+	s.tags = s.mgr.shared.Tags.Capture(s.slots)
+	s.aside.w.tags = s.tags
 	if s.slots != nil {
 		s.beginSlots()
 		return
@@ -252,10 +252,7 @@ func (s *snapshotWriter) write(w *recordWriter, db int, it core.Item) error {
 // record writes one key, whose item does not change meanwhile.
 func (w *recordWriter) record(db int, it core.Item) error {
 	w.c.DB = db
-	var tags [][]byte
-	if w.tags != nil {
-		tags = w.tags.Of(db, w.mgr.store.Key(it.Name()))
-	}
+	tags := w.tags.Take(db, it.Name())
 	if w.commands {
 		err := w.command(db, it)
 		if len(tags) > 0 {
