@@ -31,12 +31,20 @@ func cmdBGREWRITEAOF(c *client) error {
 	case job != persistence.NoJob || c.multi != nil && c.multi.Running: // what the transaction changes before and after this belongs together
 		d.ScheduleRewrite()
 		c.Status("Background append only file rewriting scheduled")
-	case d.StartRewrite():
+	case c.startRewrite():
 		c.Status("Background append only file rewriting started")
 	default:
 		return errRewrite
 	}
 	return nil
+}
+
+func (c *client) startRewrite() (started bool) {
+	if c.Tx.Replays() { // a snapshot waits for the applier
+		return c.e.data.StartRewrite()
+	}
+	c.outside(func() { started = c.e.data.StartRewriteNow() })
+	return started
 }
 
 // SAVE
@@ -63,6 +71,10 @@ func cmdBGSAVE(c *client) error {
 	}
 	d := &c.e.data
 	later := c.multi != nil && c.multi.Running // what the transaction changes before and after this belongs together
+	waits := !later && !c.Tx.Replays()         // a snapshot waits for the applier
+	if waits && d.Working() == persistence.TidyJob {
+		c.outside(d.AwaitTidy)
+	}
 	switch job := d.Working(); {
 	case job == persistence.SaveJob:
 		return errSaveRuns
@@ -70,8 +82,14 @@ func cmdBGSAVE(c *client) error {
 		return errOtherJob
 	case job != persistence.NoJob || later:
 		d.ScheduleSave()
+		if later {
+			c.multi.saves = !c.Tx.Replays()
+		}
 		c.Status("Background saving scheduled")
 	case d.SaveInBackground():
+		if waits {
+			c.outside(d.AwaitSavePoint)
+		}
 		c.Status("Background saving started")
 	case d.Working() == persistence.SaveJob:
 		return errSaveRuns

@@ -45,6 +45,9 @@ func cmdEXEC(c *client) error {
 	for _, f := range t.After {
 		c.outside(f)
 	}
+	if t.saves {
+		c.outside(c.e.data.StartScheduledSave)
+	}
 	if err != errHeld { // else it comes again
 		c.discard()
 	}

@@ -23,6 +23,7 @@ type transaction struct {
 	roams    bool   // it needs the store to itself: some request looks beyond its keys, or there are manyRequests
 	linked   bool   // a request uses the keys that a value links to
 	imports  bool   // a request can bring values into reach whose links are unknown when the keys are locked
+	saves    bool   // a BGSAVE has been scheduled, which starts before the reply to EXEC
 	keys     []core.Key
 }
 

@@ -17,18 +17,21 @@ import (
 
 // rewrite replaces the files of the log. The caller has begun the job. While it runs the old files and the new increment are one log; so an end at any
 // moment leaves a log that is whole. Without a log (appendonly no) it writes a base alone.
-func (a *appendOnly) rewrite(ctx context.Context) error {
+func (a *appendOnly) rewrite(ctx context.Context) error { return a.rewriteFrom(ctx, func() {}) }
+
+// rewriteFrom is rewrite that calls fixed at the point in time of the base.
+func (a *appendOnly) rewriteFrom(ctx context.Context, fixed func()) error {
 	a.mu.Lock()
 	a.began, a.scheduled = time.Now(), false
 	a.mu.Unlock()
 	a.hush()
-	err := engine.Catch("aof rewrite", a.e.log, func() error { return a.replaceFiles(ctx) })
+	err := engine.Catch("aof rewrite", a.e.log, func() error { return a.replaceFiles(ctx, fixed) })
 	a.rewritten(err)
 	return err
 }
 
 // replaceFiles does the work of rewrite.
-func (a *appendOnly) replaceFiles(ctx context.Context) error {
+func (a *appendOnly) replaceFiles(ctx context.Context, fixed func()) error {
 	l := a.log.Load()
 	m, err := a.known()
 	if err != nil {
@@ -41,7 +44,7 @@ func (a *appendOnly) replaceFiles(ctx context.Context) error {
 	if err := w.begin(); err != nil {
 		return err
 	}
-	if err := engine.Catch("aof rewrite", a.e.log, func() error { return w.base(ctx) }); err != nil {
+	if err := engine.Catch("aof rewrite", a.e.log, func() error { return w.base(ctx, fixed) }); err != nil {
 		w.undo()
 		return err
 	}
@@ -148,7 +151,7 @@ func (w *rewriting) begin() (err error) {
 }
 
 // base writes the data under a temporary name.
-func (w *rewriting) base(ctx context.Context) (err error) {
+func (w *rewriting) base(ctx context.Context, fixed func()) (err error) {
 	e := w.a.e
 	w.temp = "temp-rewriteaof-bg-" + strconv.Itoa(os.Getpid()) + ".aof"
 	flags := os.O_RDWR | os.O_CREATE | os.O_TRUNC
@@ -166,6 +169,7 @@ func (w *rewriting) base(ctx context.Context) (err error) {
 			w.l.Cut(w.file, w.incr)
 			w.cut = true
 		}
+		fixed()
 	}
 	if w.rdb {
 		err = e.server.WriteSnapshot(ctx, f, true, began)
@@ -359,11 +363,15 @@ func (a *appendOnly) growing() int64 {
 }
 
 // start begins a rewrite in the background. false: other work is being done.
-func (a *appendOnly) start() bool {
+func (a *appendOnly) start() bool { return a.startFrom(func() {}) }
+
+// startFrom is start that calls fixed at the point in time of the base, and when the rewrite has ended.
+func (a *appendOnly) startFrom(fixed func()) bool {
 	if !a.e.Begin(RewriteJob) {
 		return false
 	}
 	started := a.e.StartLowPriority("aof rewrite", func() {
+		defer fixed()
 		ctx, cancel := a.e.context()
 		a.mu.Lock()
 		a.cancel = cancel
@@ -373,7 +381,7 @@ func (a *appendOnly) start() bool {
 			a.e.Finish()
 			a.ring()
 		}()
-		_ = a.rewrite(ctx) // it has told
+		_ = a.rewriteFrom(ctx, fixed) // it has told
 	})
 	if !started {
 		a.e.Finish()
@@ -391,6 +399,17 @@ func (a *appendOnly) schedule() {
 
 // StartRewrite begins a rewrite in the background; false: other work is being done. ScheduleRewrite has one done as soon as possible.
 func (e *Engine) StartRewrite() bool { return e.aof.start() }
+
+// StartRewriteNow is StartRewrite after which no later write is in a base that has no log behind it. With a log it does not
+// wait, since the files then hold every write wherever the base ends. The caller is not in the store.
+func (e *Engine) StartRewriteNow() bool {
+	fixed, fix := newSignal()
+	started := e.aof.startFrom(fix)
+	if started && e.aof.log.Load() == nil {
+		<-fixed
+	}
+	return started
+}
 
 // ScheduleRewrite is explained at StartRewrite.
 func (e *Engine) ScheduleRewrite() { e.aof.schedule() }

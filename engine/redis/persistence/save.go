@@ -44,6 +44,7 @@ type saves struct {
 	scheduled bool
 	good      int64 // since the start
 	cancel    context.CancelFunc
+	fixed     <-chan struct{} // closed when the latest one in the background has its point in time, or has ended
 }
 
 // saveRetry is how long a save rule waits after a failure.
@@ -104,28 +105,32 @@ func (e *Engine) OwnFile(name string) string {
 
 // dump writes a snapshot to the file that the settings name: beside it first, so that the old one is there until the new one is safe. The
 // caller has begun the job. how is vfs.Passing or 0. errFlushed: what it should save was thrown away meanwhile.
-func (e *Engine) dump(ctx context.Context, how int) error {
+// fixed is called at the snapshot's point in time.
+func (e *Engine) dump(ctx context.Context, how int, fixed func()) error {
 	once, cancel := context.WithCancel(ctx)
 	defer cancel()
 	e.saves.outdated.Store(&cancel)
 	defer e.saves.outdated.Store(nil)
-	err := e.dumpTo(once, how)
+	err := e.dumpTo(once, how, fixed)
 	if err != nil && once.Err() != nil && ctx.Err() == nil {
 		return errFlushed
 	}
 	return err
 }
 
-func (e *Engine) dumpTo(ctx context.Context, how int) error {
+func (e *Engine) dumpTo(ctx context.Context, how int, fixed func()) error {
 	target := e.DataFile(e.settings.Get("dbfilename"))
 	temp := tempSnapshot(target, os.Getpid())
-	f, err := e.Files.Open(temp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC|how, 0o644)
-	if err != nil {
-		return err
-	}
-	out := &steppedFile{File: f, on: how == 0 && e.saves.steps.Bool()}
+	out := e.createInBackground(temp, how)
 	began, at, flushes := false, int64(0), int64(0)
-	err = e.server.WriteSnapshot(ctx, out, false, func() { began, at, flushes = true, e.server.Changes(), e.saves.flushed.Load().times })
+	err := e.server.WriteSnapshot(ctx, out, false, func() {
+		began, at, flushes = true, e.server.Changes(), e.saves.flushed.Load().times
+		fixed()
+	})
+	f, unopened := out()
+	if unopened != nil {
+		return unopened
+	}
 	if err == nil {
 		err = f.Sync()
 	}
@@ -223,10 +228,10 @@ func (e *Engine) Save(ctx context.Context) error {
 			}
 		})
 	}()
-	err := e.dump(ctx, 0)
+	err := e.dump(ctx, 0, func() {})
 	for errors.Is(err, errFlushed) && ctx.Err() == nil {
 		e.log.Info("All data was flushed during the save: restarting the snapshot")
-		err = e.dump(ctx, 0)
+		err = e.dump(ctx, 0, func() {})
 	}
 	if err != nil {
 		e.log.Error("Saving the snapshot failed: " + err.Error())
@@ -257,9 +262,11 @@ func (e *Engine) SaveInBackground() bool {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	s.began, s.cancel, s.scheduled = time.Now(), cancel, false
-	s.tried = s.began
+	fixed, fix := newSignal()
+	s.tried, s.fixed = s.began, fixed
 	s.mu.Unlock()
 	started := e.StartLowPriority("background save", func() {
+		defer fix()
 		err := errors.New("a panic, see above")
 		defer func() { e.savedInBackground(ctx, cancel, err) }()
 		e.log.Info("Background saving started")
@@ -267,9 +274,10 @@ func (e *Engine) SaveInBackground() bool {
 		if s.steps.Bool() {
 			how = vfs.Passing
 		}
-		err = e.dump(ctx, how)
+		err = e.dump(ctx, how, fix)
 	})
 	if !started {
+		fix()
 		e.savedInBackground(ctx, cancel, engine.ErrStopped)
 	}
 	return started
