@@ -106,11 +106,14 @@ func saveShard(s *state.State, r *records.Snapshot, id string) (size int64, err 
 		if c == nil || c.Shard(id) == nil {
 			return 0, fmt.Errorf("%s no longer has a shard %s", r.Of.ID, id)
 		}
-		from := c.SnapshotNode(c.Shard(id))
-		if r.Final { // a replica may lack writes, which would be lost
-			from = c.Shard(id).Primary
+		from := c.Shard(id).Primary
+		if err = nil; !r.Final { // a replica may lack the latest writes, which would be lost with the cache
+			from, err = caughtUp(s, c, c.Shard(id), c.SnapshotNode(c.Shard(id)))
 		}
-		if err = readyToSave(s, c, from, r.Final); err == nil {
+		if err == nil {
+			err = readyToSave(s, c, from, r.Final)
+		}
+		if err == nil {
 			err = checkMemberSlots(s, c, from, r.Of.Shard(id))
 		}
 		if err == nil {
@@ -146,21 +149,15 @@ var errRecovering = errors.New("the node is still recovering its data")
 
 // readyToSave rejects a restarted server that may not have all data yet. If primary is true, it also rejects a replica.
 func readyToSave(s *state.State, c *records.Cache, id string, primary bool) error {
-	l, err := s.DialNode(c, id, machine.PollTimeout)
+	now, err := nodeInfo(s, c, id)
 	if err != nil {
 		return err
 	}
-	defer l.Socket.Close()
-	text, err := l.Do(machine.PollTimeout, "INFO", "replication", "persistence")
-	if err != nil {
-		return err
-	}
-	_, n := c.Find(id)
-	switch now := machine.ParseInfo(text); {
+	switch _, n := c.Find(id); {
 	case now.Loading, now.Fenced(c, n):
 		return errRecovering
 	case primary && (now.Replica && c.Migration == nil || c.Retained != "" && c.Retained != id):
-		return errors.New("the shard is failing over")
+		return errFailingOver
 	}
 	return nil
 }
