@@ -40,11 +40,8 @@ type commandForm struct {
 // errMoved would be a fault of ours: an item that is walked does not change.
 var errMoved = errors.New("a value changed length while it was being written")
 
-// beginCommands writes the functions and the families' state of the moment.
+// beginCommands writes the registered state of the moment.
 func (s *snapshotWriter) beginCommands() {
-	for _, lib := range s.mgr.functions.Load().Libs {
-		s.words([]byte("FUNCTION"), []byte("LOAD"), []byte(lib.Source))
-	}
 	for aux := range s.mgr.table.EachAux {
 		for _, words := range aux.Commands(s.mgr.shared) {
 			s.words(words...)
