@@ -42,6 +42,10 @@ func (c *Claim) known() bool {
 	return c.Position.History != ""
 }
 
+// discarded reports that the server's data belongs to no history, as during a full sync that has discarded it. The state
+// may still list such a server as in sync, but that describes data which it no longer has.
+func (c *Claim) discarded() bool { return c.Position != nil && c.Position.History == "" }
+
 // has reports whether the server has all data of a position. Earlier releases report only an offset.
 func (c *Claim) has(p *Position) bool {
 	return c.Position.Contains(p) || c.Position == nil && c.Offset >= p.Offset
@@ -205,7 +209,7 @@ func (b *ballot) best() (best *Claim) {
 func (b *ballot) compare(x, y *Claim) int {
 	mx, my := b.s.Find(x.ID), b.s.Find(y.ID)
 	return cmp.Or(
-		prefer(mx.InStep, my.InStep),
+		prefer(mx.InStep && !x.discarded(), my.InStep && !y.discarded()),
 		prefer(mx.Synced > 0, my.Synced > 0),
 		prefer(x.known(), y.known()),
 		cmp.Compare(my.Synced, mx.Synced),
@@ -221,7 +225,7 @@ func (b *ballot) compare(x, y *Claim) int {
 func (b *ballot) current(c *Claim) bool {
 	return c.ID == b.s.Last && (c.Stopped || c.Durable) || slices.ContainsFunc(b.claims, func(o *Claim) bool {
 		m := b.s.Find(o.ID)
-		return (m.InStep || m.Complete) && !o.Unfit && (o == c || c.Position.Contains(o.Position))
+		return (m.InStep || m.Complete) && !o.discarded() && !o.Unfit && (o == c || c.Position.Contains(o.Position))
 	})
 }
 

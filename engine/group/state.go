@@ -46,6 +46,10 @@ type Member struct {
 	Level    int    `json:",omitempty"` // the highest that its program implements
 	Synced   uint64 `json:",omitempty"` // the latest primary whose data it had, as a growing number; 0: it never had a copy
 	Revision uint64 // the version in which this last changed
+
+	// Identifies is set if its replication links report its identity. A snapshot by an earlier release omits it, so no
+	// Change may depend on it.
+	Identifies bool `json:",omitempty"`
 }
 
 // Front is a member's client endpoint, if clients take another route than members. Empty fields default to the values

@@ -244,6 +244,7 @@ func (m *Member) askLeader(at string, q *request) (*reply, error) {
 			return r, err
 		}
 		at = r.Leader
+		m.referred.Store(&r.Leader)
 	}
 	return &reply{}, errNoLeader
 }

@@ -51,6 +51,7 @@ type greeting struct {
 	Level      int         `json:",omitempty"` // see group.Level
 	Generation string      `json:",omitempty"` // see recover.go
 	Stop       *group.Stop `json:",omitempty"` // see Member.Stopped
+	Known      []string    `json:",omitempty"` // without To: see Member.knownIDs
 }
 
 // welcome is the reply to a greeting.
@@ -63,6 +64,7 @@ type welcome struct {
 	Level      int         `json:",omitempty"`
 	Generation string      `json:",omitempty"`
 	Stop       *group.Stop `json:",omitempty"`
+	Known      []string    `json:",omitempty"` // if the greeting has them
 }
 
 // callTimeout is the timeout for another member's greeting or reply.
@@ -193,12 +195,15 @@ func (d *controlListener) greet(raw net.Conn) {
 	w := welcome{ID: m.id, Boot: m.boot, Error: m.refusal(&g), Level: group.Level, Generation: m.generation, Stop: m.stopNotice()}
 	if host, _, err := net.SplitHostPort(raw.RemoteAddr().String()); err == nil && g.Group == m.o.Group {
 		m.sighted(g.From, group.Sighting{Boot: g.Boot, Level: g.Level, Stop: g.Stop})
-		if at := net.JoinHostPort(host, strconv.Itoa(g.Door)); g.Generation > m.generation || m.isMistakenFounder(&g) {
+		if at := net.JoinHostPort(host, strconv.Itoa(g.Door)); g.Generation > m.generation && m.isOwnGreeting(&g) || m.isMistakenFounder(&g) {
 			m.supersede(g.Generation, at)
 		}
 	}
 	if m.met.welcomes(raw, &g); m.consensus.leader() == "" {
 		w.Met = m.met.all()
+	}
+	if g.Known != nil {
+		w.Known = m.knownIDs()
 	}
 	if g.Within != "" && g.Within == m.left {
 		w.Within = m.within
@@ -250,6 +255,8 @@ func (m *Member) refusal(g *greeting) string {
 		return fmt.Sprintf("this is a member of the group %q, not of %q", m.o.Group, g.Group)
 	case g.To != "" && g.To != m.id, g.Within != "" && g.Within != m.within:
 		return errOther.Error()
+	case g.Known != nil && !m.isOwnGreeting(g):
+		return errForeignGroup.Error()
 	case g.Generation != m.generation:
 		return errGeneration.Error()
 	case g.Raft && m.refused.Load():
@@ -275,6 +282,9 @@ func (m *Member) dial(to, address string, raft bool, timeout time.Duration) (net
 func (m *Member) connect(g *greeting, address string, timeout time.Duration) (net.Conn, *welcome, error) {
 	g.From, g.Boot, g.Door = m.id, m.boot, m.listener.port
 	g.Level, g.Generation, g.Stop = group.Level, m.generation, m.stopNotice()
+	if g.To == "" {
+		g.Known = m.knownIDs()
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	raw, err := m.o.System.Dial(ctx, "", address)
@@ -295,6 +305,9 @@ func (m *Member) connect(g *greeting, address string, timeout time.Duration) (ne
 		m.met.note(w.ID, address)
 		m.met.hear(w.Met)
 		m.sighted(w.ID, group.Sighting{Boot: w.Boot, Level: w.Level, Stop: w.Stop})
+	}
+	if m.isForeignWelcome(g, w, address) {
+		w.Error = errForeignGroup.Error()
 	}
 	if w.Error == errGeneration.Error() && w.Generation > m.generation {
 		m.supersede(w.Generation, address)

@@ -136,6 +136,10 @@ type Member struct {
 	listener  *controlListener
 	consensus *consensus
 
+	links    links
+	moved    bool                   // its directory was created at another address
+	referred atomic.Pointer[string] // the control address of the Raft leader, as another member last reported it
+
 	refused  atomic.Bool // another process has this member's id, so this one must not vote
 	panicked atomic.Bool // see start
 	stopping atomic.Bool // see Stopping
@@ -182,7 +186,7 @@ func Open(o Options) (*Member, error) {
 	if o.System == nil {
 		o.System = engine.OS{}
 	}
-	o.Level = group.Level
+	o.Level, o.Identifies = group.Level, true
 	named := o.Begin != nil // a plain group is identified by its group name
 	if !named {
 		o.Begin = one{&group.State{}}
@@ -216,6 +220,8 @@ func Open(o Options) (*Member, error) {
 			}
 		}
 	} else {
+		first, _ := files.remember(keyFirstAddress, o.Address()) // a full disk must not prevent the start
+		m.moved = first != o.Address()
 		m.generation, err = files.generation(o.generation)
 	}
 	if err != nil {
@@ -388,6 +394,7 @@ func (m *Member) learn(a Agreement, index uint64) {
 		m.cut = true // the new primary may exit before it has connected
 	}
 	m.node.LearnAt(m.clock(), s)
+	m.links.learn(name, s)
 	m.publish()
 	m.mu.Unlock()
 	m.startHeartbeats() // at once: run may be sleeping after its claim

@@ -20,6 +20,7 @@ type Membership struct {
 	held       atomic.Uint64                        // see Hold
 	renewal    atomic.Pointer[func() time.Duration] // see RenewBy
 	system     atomic.Pointer[engine.System]        // nil: the real host
+	opened     atomic.Bool                          // Open has been called: a group decides the server's role
 
 	mu       sync.Mutex // guards what follows
 	member   *Member
@@ -106,6 +107,7 @@ func Clock(t time.Time) time.Duration { return t.Sub(began) }
 
 // Open opens a member and passes it to Enter.
 func (s *Membership) Open(o Options) error {
+	s.opened.Store(true)
 	if _, real := o.System.(engine.OS); o.System != nil && !real { // Leased then reads the clocks only once
 		s.system.Store(&o.System)
 	}

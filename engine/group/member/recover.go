@@ -46,10 +46,11 @@ func nextGeneration(g string) string {
 }
 
 // isMistakenFounder reports that this member has founded a group of its own at the address of a member of an existing
-// one with the same name and secret. That happens to a first server that loses its disk and has no group-join.
+// one with the same name and secret. That happens to a first server that loses its disk and has no group-join. A group
+// that was founded elsewhere and has moved to the address is another group.
 func (m *Member) isMistakenFounder(g *greeting) bool {
 	_, plain := m.Agreed().(one)
-	return plain && g.Raft && g.To != m.id && g.From != m.id && len(m.o.Join) == 0 && m.generation == "" && len(m.Others()) == 0
+	return plain && !m.moved && g.Raft && g.To != m.id && g.From != m.id && len(m.o.Join) == 0 && m.generation == "" && len(m.Others()) == 0
 }
 
 // supersede ends this member's writes for good, and has it replaced by one that joins the group of a peer.

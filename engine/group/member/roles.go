@@ -36,7 +36,7 @@ func (m *Member) roles() {
 			if leads {
 				next = fmt.Sprint("primary in term ", s.Term) // it may have been replaced and re-elected in between
 			} else if p != nil && p.ID != m.id {
-				next = p.Address()
+				next = p.Address() + " " + p.Boot // another process may get the same address
 			}
 			if next != role {
 				role = next

@@ -56,7 +56,7 @@ func (m *Member) quorumLost(timeout time.Duration) bool {
 
 // Status returns the member's status.
 func (m *Member) Status() Status {
-	s := m.status()
+	s := m.links.explain(m.status())
 	s.Reason = strings.Join(strings.Fields(s.Reason), " ") // errors quoted in it may have several lines
 	return s
 }

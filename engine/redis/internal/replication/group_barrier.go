@@ -30,14 +30,7 @@ func (g *Group) vetDurability(get func(name string) string) (func(), error) {
 func (g *Group) Need(replicas []string) { g.Barrier.Require(replicas) }
 
 // Acknowledged implements barrier.Primary.
-func (g *Group) Acknowledged(replica string) (offset uint64) {
-	for _, l := range g.mgr.Primary.Online() {
-		if l.name() == replica {
-			offset = max(offset, l.AckedOffset())
-		}
-	}
-	return offset
-}
+func (g *Group) Acknowledged(replica string) uint64 { return g.mgr.Primary.ackedBy(replica) }
 
 // RecheckReplies implements barrier.Primary.
 func (g *Group) RecheckReplies() {
