@@ -30,6 +30,10 @@ type Aux struct {
 	// Record keeps the state in snapshots, full syncs and the memory file. The states of a family may share one.
 	Record   *Record
 	NotSaved string
+	// Field names the plain field of the Record that holds the entries, so that a restore into other shards can place it. The
+	// scope EveryShard needs none if each entry has a field of its own. For PerKey, a value is FieldOf one Private record
+	// whose arguments begin with the database and the key.
+	Field string
 	// Rewrite, which is optional, replaces the records of the Entries in an AOF that has no RDB preamble.
 	Rewrite func(s *Server) [][][]byte
 
@@ -187,6 +191,8 @@ func (a *Aux) problem(t *Table) string {
 		return "Warm goes with the transfer Warmed, and Backlog with Drained"
 	case a.NewShard == Adopted && (a.Digest == nil || a.Journal == nil):
 		return "the transfer Adopted needs Digest and Journal"
+	case a.Record != nil && a.Scope != EveryShard && a.Field == "":
+		return "its Scope needs a Field"
 	case a.Record != nil && !a.Record.complete():
 		return "its Record is incomplete"
 	}

@@ -21,13 +21,14 @@ func Family() command.Family {
 	return command.Family{Start: start, Aux: []*command.Aux{{
 		Name: rulesState, Scope: command.EveryShard, Entries: ruleEntries,
 		Record:   record,
+		Field:    command.EventsField,
 		Journal:  []string{"cachesrv|events"},
 		NewShard: command.Adopted,
 		Copy:     command.AfterKeys,
 		Digest:   command.DigestOfCreate,
 	}, {
 		Name: "pending-events", Scope: command.OneShard, Entries: queueEntries,
-		Record: record, Rewrite: pendingRecords,
+		Record: record, Field: command.PendingField, Rewrite: pendingRecords,
 		Journal:  []string{"cachesrv|event-added", "cachesrv|event-done"},
 		NewShard: command.Drained, Backlog: backlog,
 		NotCopied:   delivered,

@@ -23,6 +23,7 @@ func Family() command.Family {
 		Name: "tags", Scope: command.PerKey, OfKey: tagCommand,
 		InUse:    func(s *command.Server, db int) bool { return s.Tags.View()[db] != nil },
 		Record:   record,
+		Field:    command.TagsField,
 		Journal:  []string{"cachesrv|tag", "cachesrv|tags-dropped"},
 		NewShard: command.WithKeys,
 		Copy:     command.AfterKeys, Probe: []string{"CACHESRV", "TAGS"},
@@ -30,6 +31,7 @@ func Family() command.Family {
 	}, {
 		Name: "prefix-invalidations", Scope: command.OneShard, Entries: jobEntries,
 		Record:      record,
+		Field:       command.PrefixesField,
 		Journal:     []string{"cachesrv|invalidate-prefix", "cachesrv|prefix-done"},
 		NewShard:    command.Streamed,
 		Copy:        command.AfterKeys,
