@@ -161,7 +161,7 @@ func (r *replica) run(ctx context.Context) {
 		retry = min(2*retry, longestRetry)
 		if errors.Is(err, errFault) {
 			delay, faultRetry = faultRetry, min(2*faultRetry, longestFaultRetry)
-		} else if text := err.Error(); text != r.lastError && ctx.Err() == nil {
+		} else if text := err.Error(); !r.e.group.NoteHandshake(r.primary, err) && text != r.lastError && ctx.Err() == nil {
 			r.lastError = text
 			r.e.log.Warn("replication link to the primary is down, retrying", "primary", r.primary, "error", err)
 		}
@@ -195,6 +195,10 @@ func (r *replica) runLink(ctx context.Context) error {
 	hello := psync.Hello{User: conf.Get("masteruser"), Password: conf.Get("masterauth"), Alternate: conf.Get("masterauth-alternate"), Port: int(conf.Int("port")), ID: at.ID, Offset: at.End}
 	var history lineage
 	if r.e.group.on {
+		host, _, _ := net.SplitHostPort(r.primary)
+		if hello.Proof, err = r.e.group.LinkProof(host); err != nil {
+			return err
+		}
 		var refused bool
 		hello.Full, refused = r.e.group.faults.state()
 		hello.Proceed = func(*psync.Answer) (err error) {
@@ -211,6 +215,7 @@ func (r *replica) runLink(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	r.e.group.NoteHandshake(r.primary, nil)
 	if len(r.clientWrote) > 0 { // run reads it
 		return errClientsWrote
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/changelog"
 	"github.com/cachesrv/cachesrv/engine/internal/invalidation"
+	"github.com/cachesrv/cachesrv/engine/psync"
 )
 
 // replicas manages this server's replicas, with one goroutine for each. The change log is the store's journal only
@@ -43,8 +44,9 @@ type replicas struct {
 
 // replicaAck is the offset that a replica has acknowledged, with the name by which its group knows it.
 type replicaAck struct {
-	name string
-	pos  uint64
+	name     string
+	identity psync.Identity
+	pos      uint64
 }
 
 // ackedOffset returns the offset that a replica has acknowledged, 0 if it is not connected.
@@ -52,7 +54,7 @@ func (r *replicas) ackedOffset(name string) (pos uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, a := range r.acks {
-		if a.name == name {
+		if a.name == name && r.e.group.IsMemberAt(name, a.identity) {
 			pos = max(pos, a.pos)
 		}
 	}
@@ -60,10 +62,10 @@ func (r *replicas) ackedOffset(name string) (pos uint64) {
 }
 
 // acknowledge records a REPLCONF ACK.
-func (r *replicas) acknowledge(conn *engine.Conn, name string, pos uint64) {
+func (r *replicas) acknowledge(conn *engine.Conn, ack replicaAck) {
 	r.mu.Lock()
 	if _, there := r.acks[conn]; there {
-		r.acks[conn] = replicaAck{name, pos}
+		r.acks[conn] = ack
 	}
 	r.mu.Unlock()
 	r.e.group.barrier.Update()
@@ -390,7 +392,24 @@ func (r *replicas) stream(conn *engine.Conn, reader *changelog.Reader, changes <
 	}
 }
 
-const replyNoPrimary = "-NOMASTERLINK this server is a replica itself"
+const (
+	replyNoPrimary  = "-NOMASTERLINK this server is a replica itself"
+	replyNotInGroup = "-NOMASTERLINK this server is not in the replica's group at the moment"
+)
+
+// exchangeIdentities handles REPLCONF identity: it records the replica's, and returns the reply with this server's.
+func (s *session) exchangeIdentities(text []byte) (reply string) {
+	replica, err := psync.ParseIdentity(text)
+	if err != nil {
+		return "-ERR syntax error"
+	}
+	own, joined := s.e.group.Identity()
+	if s.e.group.on && !joined {
+		return replyNotInGroup
+	}
+	s.peerIdentity = replica
+	return own.Reply()
+}
 
 func (e *Engine) takesReplicas() bool {
 	return !e.replica.Load().follows() && (!e.group.on || e.group.isPrimary.Load())
@@ -430,12 +449,14 @@ func (s *session) fromReplica(in []byte) int {
 		switch value := string(words[len(words)-1]); strings.ToLower(string(words[1])) {
 		case "ack":
 			pos, _ := strconv.ParseUint(value, 10, 63)
-			s.e.replicas.acknowledge(s.c, net.JoinHostPort(s.peerHost, s.peerPort), pos)
+			s.e.replicas.acknowledge(s.c, replicaAck{net.JoinHostPort(s.peerHost, s.peerPort), s.peerIdentity, pos})
 			return n
 		case "listening-port":
 			s.peerPort = value
 		case "ip-address":
 			s.peerHost = value
+		case "identity":
+			reply = s.exchangeIdentities(words[len(words)-1])
 		case "history":
 			if reply, s.peerHistory = replyNoPrimary, true; s.e.takesReplicas() {
 				reply = lineageOf(s.e.replicas.log).reply()
@@ -444,6 +465,10 @@ func (s *session) fromReplica(in []byte) int {
 	case word == "PSYNC" && len(words) == 3:
 		if !s.e.takesReplicas() {
 			reply = replyNoPrimary
+			break
+		}
+		if !s.e.group.AdmitsReplica(s.peerIdentity) {
+			reply = replyNotInGroup
 			break
 		}
 		s.settle()

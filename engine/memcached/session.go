@@ -8,6 +8,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/internal/tierwait"
+	"github.com/cachesrv/cachesrv/engine/psync"
 )
 
 // state is what the next bytes of a connection are.
@@ -41,6 +42,8 @@ type session struct {
 	dump    dump      // inDump
 
 	tier *tierwait.Waiter // nil without a disk tier
+
+	peerIdentity psync.Identity // of a replica: its membership of a group; zero if it has reported none
 
 	peerHost, peerPort string // of a replica: where it says that it is
 	peerHistory        bool   // of a replica: it has asked for the history, so it can continue under another id

@@ -3,6 +3,8 @@
 package member
 
 import (
+	"errors"
+	"fmt"
 	"sync/atomic"
 
 	"github.com/cachesrv/cachesrv/engine/group"

@@ -79,6 +79,8 @@ func (mgr *Manager) checkCanSync(h *Handshake) error {
 		return errHandingOver
 	case !mgr.Replica.canServeSync() && !h.restore:
 		return errNoPrimaryLink
+	case !mgr.Group.AdmitsReplica(h.identity):
+		return errNotInGroup
 	case h.region != "":
 		return mgr.Global.checkUpstream(h.epoch)
 	}

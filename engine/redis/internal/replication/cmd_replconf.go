@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cachesrv/cachesrv/config"
+	"github.com/cachesrv/cachesrv/engine/psync"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
@@ -24,6 +25,8 @@ type Handshake struct {
 
 	versioned bool // announced a version, as Valkey does since 8.0
 	redis8    bool // announced a capability introduced in Redis 8.0
+
+	identity psync.Identity // its membership of a group; zero if it has reported none
 
 	region string // it is the head of this secondary region; "" for a replica
 	epoch  int64  // its global-epoch
@@ -64,6 +67,8 @@ func cmdREPLCONF(c Request) error {
 			major, _, _ := strings.Cut(string(v), ".")
 			n, _ := strconv.Atoi(major)
 			c.handshake.valkey, c.handshake.versioned = n >= 9 && !c.handshake.timed, true
+		case command.EqualFold(name, "identity"):
+			return c.exchangeIdentities(v)
 		case command.EqualFold(name, "global"):
 			return c.serveRegion(v)
 		case command.EqualFold(name, "ack"):
@@ -96,6 +101,23 @@ func cmdREPLCONF(c Request) error {
 		}
 	}
 	c.OK()
+	return nil
+}
+
+var errNotInGroup error = command.ReplyError("NOMASTERLINK this server is not in the replica's group at the moment")
+
+// exchangeIdentities handles REPLCONF identity: it records the replica's, and replies with this server's.
+func (c Request) exchangeIdentities(text []byte) error {
+	replica, err := psync.ParseIdentity(text)
+	if err != nil {
+		return command.ErrSyntax
+	}
+	own, joined := c.mgr.Group.Identity()
+	if c.mgr.Group.On && !joined {
+		return errNotInGroup
+	}
+	c.handshake.identity = replica
+	c.Status(own.Reply()[1:])
 	return nil
 }
 

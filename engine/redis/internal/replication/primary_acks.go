@@ -44,7 +44,7 @@ func (r *Primary) CountAcks(pos uint64, synced bool) (n int64) {
 // ackedBy returns the offset that the group's member at an address has acknowledged, 0 if it is not connected.
 func (r *Primary) ackedBy(address string) (offset uint64) {
 	for _, l := range r.Online() {
-		if l.name() == address {
+		if l.name() == address && r.mgr.Group.IsMemberAt(address, l.Handshake.identity) {
 			offset = max(offset, l.AckedOffset())
 		}
 	}

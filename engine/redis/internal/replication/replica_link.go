@@ -43,6 +43,7 @@ type primaryLink struct {
 	failover bool          // request the target's promotion; it must continue from this server's data
 	outcome  func(error)   // called once with the result of the first attempt; nil: retry until success
 	restore  bool          // the source is a replica from which this server recovers its data
+	outside  bool          // a setting names the source, so it is not a member of this server's group
 	own      bool          // this server has been writing the data as a primary
 
 	before <-chan struct{} // closed when the previous link has ended; nil if there was none
@@ -159,7 +160,7 @@ func (l *primaryLink) reportOutcome(err error) {
 func (l *primaryLink) report(err error) {
 	text := err.Error()
 	l.failure.Store(&text)
-	if errors.Is(err, errReplicaFault) || text == l.lastError && l.tries%32 != 0 {
+	if errors.Is(err, errReplicaFault) || l.mgr.Group.NoteHandshake(l.address(), err) || text == l.lastError && l.tries%32 != 0 {
 		return
 	}
 	l.lastError = text
@@ -266,9 +267,17 @@ func (l *primaryLink) attempt() error {
 		hello.ID, hello.Offset, hello.Ask = history.ID, log.End(), l.own || l.f.managed()
 		hello.Former, hello.FormerEnd = history.Former().ID, history.Former().End
 	}
+	if !l.outside {
+		if hello.Proof, err = l.mgr.Group.LinkProof(l.host); err != nil {
+			return err
+		}
+	}
 	hello.Full = l.f.hasDiverged()
 	hello.Proceed = func(a *psync.Answer) error { return l.vetPrimary(conn, &hello, a) }
 	a, err := conn.Greet(&hello)
+	if err == nil {
+		l.mgr.Group.NoteHandshake(l.address(), nil)
+	}
 	if l.failover && err == nil { // the target is promoted even if it requires a full sync; avoid split brain
 		l.reportOutcome(nil)
 	}

@@ -85,7 +85,7 @@ func linkFromSetting(value string) *primaryLink {
 		return nil
 	}
 	port, _ := strconv.Atoi(text) // the setting has been validated
-	return &primaryLink{host: host, port: port}
+	return &primaryLink{host: host, port: port, outside: true}
 }
 
 // markRestored records the origin of the data that a replica starts with. elsewhere means that other servers have it
