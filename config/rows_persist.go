@@ -45,6 +45,7 @@ func persistRows() []Row {
 		known("propagation-error-behavior", Enum("ignore", "panic", "panic-on-replicas"), "ignore", "How to handle a command from the primary or the AOF that fails."),
 
 		works("replicaof", primary(), "", "Address and port of the primary that this server replicates. `REPLICAOF` changes it at run time.").fixed().with("slaveof").both(),
+		works("replication-identity", Text("text", nil), "", "Identifies the servers that hold one dataset. A replica with this setting refuses a primary that has another value, and keeps its data. Members of a group or cluster verify their primary without it.").both(),
 		works("masterauth", Password(), "", "Password that a replica uses to authenticate to its primary.").hidden().both(),
 		works("masteruser", Text("user", nil), "", "User name that a replica uses to authenticate to its primary; empty: the default user.").hidden().both(),
 		works("replica-serve-stale-data", Bool(), "yes", "Serve stale data while the link to the primary is down or a full sync is in progress. With `no`, clients get `MASTERDOWN`.").with("slave-serve-stale-data"),

@@ -46,6 +46,8 @@ type replica struct {
 	log     *changelog.Log
 	sending chan struct{} // holds a token while an acknowledgement is sent; no mutex, because that waits for the network
 
+	proof *psync.Proof // of the last handshake, outside of a group
+
 	x            *call  // applies the stream's commands
 	forks        []fork // that the stream has not reached yet
 	synced       bool   // a full sync has completed
@@ -207,6 +209,9 @@ func (r *replica) runLink(ctx context.Context) error {
 			}
 			return r.saveUnique(ctx, history) // before PSYNC, so that the primary holds no snapshot meanwhile
 		}
+	} else {
+		r.proof = psync.ConfiguredProof(conf.Get("replication-identity"), r.proof)
+		hello.Proof = r.proof
 	}
 	if m := r.e.group.Present(); m != nil {
 		hello.Address, hello.Port = m.Host(), m.Port() // the address by which the group knows this server

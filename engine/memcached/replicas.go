@@ -404,7 +404,9 @@ func (s *session) exchangeIdentities(text []byte) (reply string) {
 		return "-ERR syntax error"
 	}
 	own, joined := s.e.group.Identity()
-	if s.e.group.on && !joined {
+	if !s.e.group.on {
+		own.Group = s.e.conf.Get("replication-identity")
+	} else if !joined {
 		return replyNotInGroup
 	}
 	s.peerIdentity = replica

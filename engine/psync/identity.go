@@ -9,7 +9,8 @@ import (
 	"strings"
 )
 
-// Identity is a process's membership of a group. The zero value is a server without a group.
+// Identity is a process's membership of a group. A server without a group has only Group, its replication-identity,
+// which may be empty.
 type Identity struct {
 	Group  string `json:",omitempty"` // the group's name; in a cluster also the unique names of the cluster and the shard
 	Member string `json:",omitempty"` // random, so it also tells groups of the same name apart
@@ -17,8 +18,11 @@ type Identity struct {
 }
 
 func (i Identity) String() string {
-	if i.Member == "" {
+	switch {
+	case i == Identity{}:
 		return "a server that is not in a group"
+	case i.Member == "":
+		return fmt.Sprintf("a server with replication-identity %.200q", i.Group)
 	}
 	return fmt.Sprintf("member %.40q (process %.16q) of %.200q", i.Member, i.Boot, i.Group)
 }
@@ -46,6 +50,23 @@ type Proof struct {
 	// History returns the primary's replication ID, obtained over another, authenticated connection. It is the proof
 	// for a primary whose release predates identities, and nil if the primary is known to report its identity.
 	History func() (string, error)
+
+	// Optional admits a server without an identity. A handshake with the right one clears it.
+	Optional bool
+}
+
+// ConfiguredProof returns the proof for the next handshake of a link outside of a group; nil without a
+// replication-identity. last is that of the link's previous handshake. Servers are upgraded and configured one at a
+// time, so the identity is required only once the primary has reported it.
+func ConfiguredProof(identity string, last *Proof) *Proof {
+	id := Identity{Group: identity}
+	switch {
+	case identity == "":
+		return nil
+	case last != nil && last.Self == id:
+		return last
+	}
+	return &Proof{Self: id, Primary: id, Optional: true}
 }
 
 // WrongPrimary is the error of a handshake with a server that has not proven to be the primary.
@@ -87,6 +108,8 @@ func (c *Conn) identify(p *Proof) (proven bool, err error) {
 		return false, fmt.Errorf("%w: %s", ErrLater, text[1:])
 	case text != "+OK" && !strings.HasPrefix(text, "-ERR"): // the two replies to an unknown option
 		return false, refusal("REPLCONF identity", text)
+	case p.Optional:
+		return true, nil
 	case p.History == nil:
 		return false, &WrongPrimary{Want: p.Primary, Got: unidentified}
 	}
@@ -98,6 +121,9 @@ func (c *Conn) identify(p *Proof) (proven bool, err error) {
 func (p *Proof) check(got Identity) error {
 	switch {
 	case got == p.Primary:
+		p.Optional = false
+		return nil
+	case got == Identity{} && p.Optional:
 		return nil
 	case got.Member == p.Primary.Member && got.Boot != p.Primary.Boot:
 		return fmt.Errorf("%w: it has restarted, and the group has not elected it again", ErrLater)

@@ -140,11 +140,11 @@ func (s *Membership) NoteHandshake(address string, err error) (refused bool) {
 	return true
 }
 
-// AdmitsReplica reports whether this server may serve a replica that has reported an identity, or none. One with an
-// identity replicates only within its group, which this server may have left since it reported its own.
+// AdmitsReplica reports whether this server may serve a replica that has reported an identity, or none. A member
+// replicates only within its group, which this server may have left since it reported its own.
 func (s *Membership) AdmitsReplica(replica psync.Identity) bool {
 	own, _ := s.Identity()
-	return replica == psync.Identity{} || replica.Group == own.Group
+	return replica.Member == "" || replica.Group == own.Group
 }
 
 // IsMemberAt reports whether a replica that announces an address is the member that has this address, so that its

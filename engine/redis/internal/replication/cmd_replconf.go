@@ -113,7 +113,9 @@ func (c Request) exchangeIdentities(text []byte) error {
 		return command.ErrSyntax
 	}
 	own, joined := c.mgr.Group.Identity()
-	if c.mgr.Group.On && !joined {
+	if !c.mgr.Group.On {
+		own.Group = c.mgr.settings.Get("replication-identity")
+	} else if !joined {
 		return errNotInGroup
 	}
 	c.handshake.identity = replica

@@ -65,6 +65,8 @@ type primaryLink struct {
 	valkey  bool                   // the last full sync was written by Valkey; owned by the link's goroutine
 	repairs syncBackoff            // full syncs after writes that could not be applied
 
+	proof *psync.Proof // of the last handshake, outside of a group
+
 	tries     int    // consecutive failed attempts
 	ackWanted bool   // the primary has sent GETACK
 	lastError string // the last error logged
@@ -267,10 +269,8 @@ func (l *primaryLink) attempt() error {
 		hello.ID, hello.Offset, hello.Ask = history.ID, log.End(), l.own || l.f.managed()
 		hello.Former, hello.FormerEnd = history.Former().ID, history.Former().End
 	}
-	if !l.outside {
-		if hello.Proof, err = l.mgr.Group.LinkProof(l.host); err != nil {
-			return err
-		}
+	if hello.Proof, err = l.nextProof(); err != nil {
+		return err
 	}
 	hello.Full = l.f.hasDiverged()
 	hello.Proceed = func(a *psync.Answer) error { return l.vetPrimary(conn, &hello, a) }
@@ -300,6 +300,18 @@ func (l *primaryLink) attempt() error {
 	}
 	l.reportOutcome(nil)
 	return l.stream(conn)
+}
+
+// nextProof returns what the server at the link's address must prove; nil if the address suffices.
+func (l *primaryLink) nextProof() (*psync.Proof, error) {
+	switch g := &l.mgr.Group; {
+	case g.On && !l.outside:
+		return g.LinkProof(l.host)
+	case g.On, l.upstream != nil: // another cache, which the credentials identify
+		return nil, nil
+	}
+	l.proof = psync.ConfiguredProof(l.mgr.settings.Get("replication-identity"), l.proof)
+	return l.proof, nil
 }
 
 // partialResync resumes the stream after +CONTINUE.
