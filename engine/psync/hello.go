@@ -271,12 +271,16 @@ func number(text string) uint64 {
 	return n
 }
 
-// Offset returns a server's replication offset; 0 if it has no data or does not report one.
+// Offset returns a server's replication offset; 0 if it has no data or does not report one. With Hello.ID, it is
+// also 0 if that is neither the server's current nor its previous replication ID.
 func (c *Conn) Offset(h *Hello) (uint64, error) {
 	if err := c.login(h); err != nil {
 		return 0, err
 	}
 	fields, err := c.info()
+	if h.ID != "" && h.ID != fields["master_replid"] && h.ID != fields["master_replid2"] {
+		return 0, err
+	}
 	return number(fields["master_repl_offset"]), err
 }
 

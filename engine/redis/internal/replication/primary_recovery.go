@@ -24,6 +24,10 @@ const (
 	earlyReplicasFile = "replicas.list" // earlier versions had one list per directory
 )
 
+// historyPrefix starts the list's last line, which has the replication ID. Another server may have a replica's address
+// by the time the list is read. Lists of earlier releases lack the line.
+const historyPrefix = "replid="
+
 // How long an empty server waits for its replicas in total, and for each reply.
 const (
 	recoveryTimeout      = 10 * time.Second
@@ -39,8 +43,8 @@ func (r *Primary) saveList() {
 		}
 	}
 	slices.Sort(names)
-	text := strings.Join(names, "\n")
-	if _, _, follows := r.mgr.Replica.PrimaryAddr(); text == "" || text == r.savedList || follows {
+	text := strings.Join(names, "\n") + "\n" + historyPrefix + r.mgr.Changes.History().ID
+	if _, _, follows := r.mgr.Replica.PrimaryAddr(); len(names) == 0 || text == r.savedList || follows {
 		return
 	}
 	r.savedList = text
@@ -79,15 +83,22 @@ func (r *Primary) migrateList() {
 
 // Former returns the replicas that the server had when it stopped.
 func (r *Primary) Former() (names []string) {
+	names, _ = r.readList()
+	return names
+}
+
+// readList returns the listed replicas and the replication ID of their data, which is empty if it is unknown.
+func (r *Primary) readList() (names []string, id string) {
 	r.migrateList()
 	f, err := r.mgr.data.Files.Open(r.mgr.data.OwnFile(ReplicasFile), os.O_RDONLY, 0)
 	if err != nil {
-		return nil
+		return nil, ""
 	}
 	defer f.Close()
 	b := make([]byte, 64<<10)
 	n, _ := f.ReadAt(b, 0)
-	return strings.Fields(string(b[:n]))
+	addresses, id, _ := strings.Cut(string(b[:n]), historyPrefix)
+	return strings.Fields(addresses), strings.TrimSpace(id)
 }
 
 // recoverFromReplicas recovers the data if the server is empty and nothing on disk shows that it should be. Clients are
@@ -96,13 +107,13 @@ func (mgr *Manager) recoverFromReplicas() {
 	if mgr.Origin.Known() || mgr.HasKeys() || mgr.settings.Bool("replica-accept-empty") {
 		return
 	}
-	names := mgr.Primary.Former()
+	names, id := mgr.Primary.readList()
 	if len(names) == 0 {
 		return
 	}
 	mgr.log.Warn("This server has no data but had replicas when it stopped: recovering the data from them", "replicas", strings.Join(names, " "), "for at most", recoveryTimeout.String())
 	for end := time.Now().Add(recoveryTimeout); len(names) > 0 && time.Now().Before(end) && !mgr.data.Closing(); time.Sleep(recoveryProbeTimeout / 4) {
-		name := mgr.mostAdvanced(names)
+		name := mgr.mostAdvanced(names, id)
 		if name == "" {
 			continue
 		}
@@ -120,8 +131,8 @@ func (mgr *Manager) recoverFromReplicas() {
 	mgr.Primary.removeList() // the next start need not wait again
 }
 
-// mostAdvanced returns the replica with the highest offset, or "" if none responds.
-func (mgr *Manager) mostAdvanced(names []string) (best string) {
+// mostAdvanced returns the replica with the highest offset in a replication history, or "" if none responds.
+func (mgr *Manager) mostAdvanced(names []string, id string) (best string) {
 	most := uint64(0)
 	for _, name := range names {
 		l := mgr.linkTo(name)
@@ -132,7 +143,7 @@ func (mgr *Manager) mostAdvanced(names []string) (best string) {
 			continue
 		}
 		c := psync.New(conn, func() time.Duration { return recoveryProbeTimeout })
-		if at, err := c.Offset(&psync.Hello{User: mgr.settings.Get("masteruser"), Password: mgr.settings.Get("masterauth"), Alternate: mgr.settings.Get("masterauth-alternate")}); err == nil && at > most {
+		if at, err := c.Offset(&psync.Hello{ID: id, User: mgr.settings.Get("masteruser"), Password: mgr.settings.Get("masterauth"), Alternate: mgr.settings.Get("masterauth-alternate")}); err == nil && at > most {
 			best, most = name, at
 		}
 		_ = c.Close()
