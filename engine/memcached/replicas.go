@@ -269,14 +269,18 @@ var errReplicaTooSlow = errors.New("the replica cannot keep up with the write ra
 // syncBuffer collects the items of a full sync. A client that modifies an unsent item adds it first, and must not wait
 // for the network.
 type syncBuffer struct {
-	store *core.Store
-	tags  invalidation.View // as of the start of the snapshot
-
+	tags *invalidation.Capture
 	most int64
 
 	mu   sync.Mutex // guards the fields below
 	out  []byte
 	item itemRecord
+}
+
+// begin adds what precedes the items. The store is held exclusively.
+func (c *syncBuffer) begin(e *Engine) {
+	c.out = changelog.AppendCommand(c.out, [][]byte{wordFlush, strconv.AppendInt(nil, e.flusher.moment(), 10)})
+	c.out, c.tags = e.invalidator.appendPrefixes(c.out), e.invalidator.tags.Capture(nil)
 }
 
 func (c *syncBuffer) add(_ int, it core.Item) error {
@@ -286,9 +290,7 @@ func (c *syncBuffer) add(_ int, it core.Item) error {
 		return errReplicaTooSlow
 	}
 	c.out = changelog.AppendCommand(c.out, c.item.of(it))
-	if c.tags != nil {
-		c.out = appendTags(c.out, it.Name(), c.tags.Of(0, c.store.Key(it.Name())))
-	}
+	c.out = appendTags(c.out, it.Name(), c.tags.Take(0, it.Name()))
 	return nil
 }
 
@@ -304,17 +306,17 @@ func (c *syncBuffer) take() []byte {
 func (r *replicas) fullSync(conn *engine.Conn, wake func()) (reader *changelog.Reader, err error) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	defer cancel(nil)
-	c := &syncBuffer{store: r.e.store, most: maxLagFactor * r.backlog()}
+	c := &syncBuffer{most: maxLagFactor * r.backlog()}
 	var from uint64
 	snapshot, err := r.e.store.Snapshot(func() {
 		r.log.Reselect()
 		reader, from = r.log.FollowNew(changelog.Replica, wake), r.log.End()
-		c.out = changelog.AppendCommand(c.out, [][]byte{wordFlush, strconv.AppendInt(nil, r.e.flusher.moment(), 10)})
-		c.out, c.tags = r.e.invalidator.appendPrefixes(c.out), r.e.invalidator.tags.View()
+		c.begin(r.e)
 	}, c.add)
 	if err != nil {
 		return nil, err
 	}
+	defer c.tags.Release()
 	reader.HoldMost(uint64(c.most))
 	var random [20]byte
 	_, _ = rand.Read(random[:]) // it never fails
