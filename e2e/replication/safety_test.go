@@ -142,7 +142,7 @@ func TestAPrimaryGetsItsDataBack(t *testing.T) {
 		harness.Eventually(t, harness.Patience, "the replicas are noted", func() (bool, string) {
 			lists, _ := filepath.Glob(filepath.Join(filepath.Dir(primary.config()), "replicas-*"))
 			b, _ := os.ReadFile(strings.Join(lists, " "))
-			return strings.Count(string(b), "\n") == 2, string(b)
+			return strings.Count(string(b), ":") == 2, string(b)
 		})
 		before := primary.digest()
 		primary.kill(t)

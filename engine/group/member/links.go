@@ -47,7 +47,6 @@ func (l *links) explain(s Status) Status {
 	return s
 }
 
-// SPLIT
 // identityOf returns the identity of a process in this member's group.
 func (m *Member) identityOf(v *linkView, id, boot string) psync.Identity {
 	name := m.o.Group
