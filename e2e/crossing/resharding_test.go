@@ -1,0 +1,93 @@
+// Ways between the shards of a cluster: both migration protocols, and replacing every shard.
+
+package crossing
+
+import (
+	"slices"
+	"strconv"
+	"testing"
+
+	"github.com/cachesrv/cachesrv/e2e/harness"
+	"github.com/cachesrv/cachesrv/e2e/internal/dataset"
+)
+
+// migrate moves a range of slots at once.
+func (c column) migrate(from, to *harness.Server, first, last int) {
+	c.Helper()
+	c.must(from, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", strconv.Itoa(first), strconv.Itoa(last), "NODE", c.must(to, "CLUSTER", "MYID").Str)
+	harness.Eventually(c, harness.Patience, "the migration has succeeded", func() (bool, string) {
+		newest := c.must(from, "CLUSTER", "GETSLOTMIGRATIONS").Elems[0]
+		state, _ := newest.Get("state")
+		if state.Str == "failed" || state.Str == "cancelled" {
+			c.Fatalf("the migration has ended: %q", newest.Strings())
+		}
+		return state.Str == "success", newest.String()
+	})
+	c.awaitAgreement(from, to)
+}
+
+func TestAtomicMigration(t *testing.T) {
+	withAndWithoutTier(t, func(c column) {
+		old := c.cluster(1)[0]
+		d := c.fill(c.cache(old), dataset.NewShard)
+		added := c.addNode(old)
+		d.Demote(c.cache(old))
+		c.migrate(old, added, 1, 16383) // the source keeps a slot, and so its work in progress
+		d.AwaitWrites()
+		d.Check("CLUSTER MIGRATESLOTS", c.cache(added))
+	})
+}
+
+// The steps are those of redis-cli --cluster reshard, for the slots of all samples and of the writer's keys.
+func TestKeyByKeyMigration(t *testing.T) {
+	withAndWithoutTier(t, func(c column) {
+		old := c.cluster(1)[0]
+		d := c.fill(c.cache(old), dataset.NewShard)
+		added := c.addNode(old)
+		d.Demote(c.cache(old))
+		from, to := c.must(old, "CLUSTER", "MYID").Str, c.must(added, "CLUSTER", "MYID").Str
+		var slots []string
+		conn := old.Dial(c)
+		for _, key := range conn.Do("KEYS", "*").Strings() {
+			if !dataset.IsBallast(key) {
+				slots = append(slots, conn.Do("CLUSTER", "KEYSLOT", key).Str)
+			}
+		}
+		slices.Sort(slots)
+		migrate := []string{"MIGRATE", "127.0.0.1", strconv.Itoa(added.Port), "", "0", strconv.Itoa(int(harness.Patience.Milliseconds())), "KEYS"}
+		for _, slot := range slices.Compact(slots) {
+			c.must(added, "CLUSTER", "SETSLOT", slot, "IMPORTING", from)
+			c.must(old, "CLUSTER", "SETSLOT", slot, "MIGRATING", to)
+			for {
+				keys := c.must(old, "CLUSTER", "GETKEYSINSLOT", slot, "10").Strings()
+				if len(keys) == 0 {
+					break
+				}
+				c.must(old, slices.Concat(migrate, keys)...)
+			}
+			c.must(added, "CLUSTER", "SETSLOT", slot, "NODE", to)
+			c.must(old, "CLUSTER", "SETSLOT", slot, "NODE", to)
+		}
+		c.awaitAgreement(old, added)
+		d.AwaitWrites()
+		d.Check("a migration key by key", c.cache(added))
+	})
+}
+
+// No client reads anything before the old shards are gone, so the new ones cannot fetch what they lack.
+func TestReplacingAllShards(t *testing.T) {
+	withAndWithoutTier(t, func(c column) {
+		old := c.cluster(2)
+		d := c.fill(c.cache(old...), dataset.NewShard)
+		added := []*harness.Server{c.addNode(old[0]), c.addNode(old[0])}
+		d.Resume(c.cache(slices.Concat(old, added)...))
+		c.run("cluster", "rebalance", "--addr="+added[0].Addr)
+		for _, n := range old {
+			c.run("cluster", "remove", n.Addr, "--addr="+added[0].Addr)
+			c.kill(n)
+		}
+		c.awaitAgreement(added...)
+		d.AwaitWrites()
+		d.Check("the replacement of all shards", c.cache(added...))
+	})
+}
