@@ -107,9 +107,7 @@ func (ti *tier) copyFrom(r *coldlog.Read, stub Item, hash uint64) (Item, *ColdEr
 	}
 	buf, err := r.Value(hash)
 	if err != nil {
-		failure := coldError(stub, err)
-		ti.report(failure)
-		return Item{}, failure
+		return Item{}, ti.readFailed(stub, err)
 	}
 	v, sh := stub.reshaped(stub.ValueLen())
 	it := Item{b: buf[len(buf)-sh.bytes():], ref: stub.ref}
@@ -255,9 +253,12 @@ func (s *Store) exchange(ks *keyspace, p *table.Probe, old, now Item) {
 
 // mayEvict reports whether the policy allows the eviction of an item now. A replica must not evict: its primary's next
 // change to the key would be applied to an empty value.
+//
+// A cold item is asked about only when it is unreadable; see KeepUnreadable.
 func (s *Store) mayEvict(it Item, hash uint64) bool {
 	p := s.evictor.current()
-	return p.Samples() > 0 && (!p.Volatile() || it.ExpireAt() != 0) && !s.holdsExpiry() && !s.exemptAt(s.placeOf(hash))
+	return p.Samples() > 0 && (!p.Volatile() || it.ExpireAt() != 0) && !s.holdsExpiry() && !s.exemptAt(s.placeOf(hash)) &&
+		(!it.Cold() || !s.tier.keepsUnreadable())
 }
 
 func (s *Store) evictUnreadable(db int, k Key, p *table.Probe, stub Item) {

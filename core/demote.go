@@ -324,7 +324,7 @@ func (ti *tier) relocate(r coldlog.Record) stepResult {
 	}
 	a, err := ti.log.Rewrite(r)
 	if err != nil {
-		ti.report(coldError(stub, err))
+		_ = ti.readFailed(stub, err) // the record stays where it is
 	}
 	a.Encode(stub.addrBytes())
 	return stepDone

@@ -14,8 +14,6 @@ import (
 	"time"
 	"unsafe"
 
-	"github.com/puzpuzpuz/xsync/v3"
-
 	"github.com/cachesrv/cachesrv/core/arena"
 )
 
@@ -27,7 +25,7 @@ type Store struct {
 	slots  uint64 // in cluster mode how many slots a shard has, less one; else 0
 	seed   [2]uint64
 	now    func() int64
-	gate   *xsync.RBMutex // shared: everybody in the store; exclusive: Tx.Exclusive
+	gate   storeLock // shared: everybody in the store; exclusive: Tx.Exclusive
 
 	databases int // that can be seen
 	catalog
@@ -76,6 +74,7 @@ type Store struct {
 	waiters    waiters
 	sweeper    sweeper
 	activity   activity
+	probe      shardProbe
 	spawn      func(name string, f func())
 	stop       chan struct{}
 	hurry      atomic.Bool // what is being freed is freed to the end, whatever stop says
@@ -130,7 +129,8 @@ func open(o Options) (*Store, error) {
 
 // assemble is a store over an arena, which an error leaves to the caller.
 func assemble(o Options, mem *arena.Arena) (*Store, error) {
-	s := &Store{mem: mem, seed: o.Seed, now: o.Now, gate: xsync.NewRBMutex(), spawn: o.Spawn, stop: make(chan struct{}), compactNow: make(chan struct{}, 1)}
+	s := &Store{mem: mem, seed: o.Seed, now: o.Now, spawn: o.Spawn, stop: make(chan struct{}), compactNow: make(chan struct{}, 1)}
+	s.gate.init()
 	s.types.structures = builtIn
 	s.shards = make([]shard, o.Shards)
 	s.holds.mark = make([]atomic.Bool, o.Shards)

@@ -77,6 +77,7 @@ type tier struct {
 
 	recent     []atomic.Uint32 // hashes of recent cold reads, direct-mapped
 	reportedAt atomic.Int64
+	health     tierHealth
 	counts     struct{ promoted, syncReads, lost, throttled atomic.Int64 }
 }
 
@@ -314,6 +315,8 @@ func (ti *tier) flush() error {
 
 // withDisk runs the I/O of the log's writer, and releases waiting writers if it takes too long.
 func (ti *tier) withDisk(io func() error) {
+	ti.health.writing.start()
+	defer ti.health.writing.stop()
 	fired := make(chan struct{})
 	watchdog := time.AfterFunc(hungAfter, func() {
 		defer close(fired)

@@ -78,6 +78,9 @@ type Log struct {
 	longPins  int    // of all segments
 	resizedAt uint32 // lastID at the last Resize
 
+	unreadable    map[Addr]struct{} // see MarkUnreadable
+	anyUnreadable atomic.Bool       // it may have entries; changed under mu
+
 	writer
 
 	fileBytes, liveBytes, liveRecords atomic.Int64 // fileBytes includes the block in memory
@@ -102,7 +105,7 @@ type segment struct {
 }
 
 type counters struct {
-	queued                                      atomic.Int64
+	queued, dequeued                            atomic.Int64
 	reads, bytesRead, readErrors, damaged       atomic.Int64
 	appended, bytesAppended                     atomic.Int64
 	bytesWritten, writeErrors                   atomic.Int64
@@ -224,6 +227,7 @@ func (l *Log) Release(a Addr) {
 	defer l.mu.Unlock()
 	s := l.segments[a.Segment]
 	s.live, s.released = s.live-n, s.released+n
+	delete(l.unreadable, a)
 	l.retireIfUnused(s)
 }
 

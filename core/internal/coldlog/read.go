@@ -75,6 +75,7 @@ func (r *Read) completed(_ int, err error) {
 	if b := r.batch; b != nil {
 		r.batch = nil
 		r.l.counters.queued.Add(-1)
+		r.l.counters.dequeued.Add(1)
 		b.completed()
 	}
 }
@@ -92,6 +93,8 @@ func (r *Read) Value(hash uint64) ([]byte, error) {
 		}
 		if r.err != nil {
 			r.err = fmt.Errorf("%s at offset %d: %w", fileName(r.addr.Segment), r.addr.Offset, r.err)
+		} else {
+			r.l.markReadable(r.addr)
 		}
 	}
 	if r.err != nil {
