@@ -5,6 +5,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"strconv"
 	"strings"
@@ -22,6 +23,7 @@ func groupRows() []Row {
 		works("masterauth-alternate", Password(), "", "A second password that a replica tries when its primary refuses `masterauth`, so that replication continues while servers are restarted with a new password.").hidden(),
 		works("config-watch", Bool(), "no", "Reload the configuration, as SIGHUP does, within two seconds of a change of the configuration file. Included files are not watched. The Helm chart uses it to update `cluster-nodes` without a restart.").fixed().both(),
 		works("replication-durability", Enum("async", "sync"), "async", "When the primary of a group acknowledges a write: immediately (async), or after every in-sync replica has it (sync), so that a failover loses no acknowledged write.").both(),
+		works("failover-stall-timeout", Int(0, math.MaxInt64), "30000", "Milliseconds after which a primary hands over its role to a healthy replica if a script or command does not end, its disk does not respond, or it refuses writes because of disk errors. An unfinished script is aborted. 0: only on request. See [conditions](failover.md#conditions).").both(),
 		works("lease-file", Text("path", nil), "", "File that holds the expiry time of this primary's write lease. A multi-host `cachesrv service` writes it.").both(),
 		works("group-arbiter", Bool(), "no", "Run as an arbiter, which votes but holds no data, as `cachesrv arbiter` does.").fixed(),
 	}

@@ -31,7 +31,7 @@ func openConsole(s *config.Settings, server *engine.Server, personality engine.E
 		Samples:     personality.Samples,
 		Commands:    personality.Commands,
 		HasPassword: personality.HasPassword,
-		Waits:       func() string { return waits(server, personality) },
+		Waits:       notReady(personality),
 		Dial:        server.Dial,
 	}, log)
 }

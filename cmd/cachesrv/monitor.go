@@ -26,7 +26,7 @@ func openMonitoring(s *config.Settings, server *engine.Server, personality engin
 		Name:    personality.Name(),
 		Samples: personality.Samples,
 		Answers: server.Answers,
-		Waits:   func() string { return waits(server, personality) },
+		Waits:   notReady(personality),
 		Admits:  server.Admits,
 	}
 	m := monitoring.New(subject, log)
@@ -116,21 +116,7 @@ func httpAddresses(bind string, port int64) (list []address, err error) {
 	return list, err
 }
 
-// waits returns the reason why the server is not serving, or "".
-func waits(server *engine.Server, personality engine.Engine) string {
-	select {
-	case <-server.StopAsked():
-		return "stopping"
-	default:
-	}
-	if !server.Serving() {
-		return "starting"
-	}
-	if personality.Loading() {
-		return "loading the data"
-	}
-	if member, ok := personality.(interface{ NotReady() string }); ok {
-		return member.NotReady()
-	}
-	return ""
+// notReady returns the function by which both engines report why they are not ready.
+func notReady(personality engine.Engine) func() string {
+	return personality.(interface{ NotReady() string }).NotReady
 }

@@ -13,6 +13,7 @@ import (
 type Log struct {
 	end    atomic.Uint64 // the offset of the newest change; set under mu
 	gapped atomic.Bool   // there may be gaps; likewise
+	fenced atomic.Bool   // see Fence; likewise
 
 	mu      sync.Mutex // guards what follows
 	ring    ring
@@ -22,6 +23,7 @@ type Log struct {
 	gaps    []Gap  // in order, without those that the append-only file has behind it
 	idle    bool   // a reader has found nothing and wants to be woken
 	hushed  Reason // why nothing is said that is no change; 0: it is
+	dropped bool   // a change was dropped behind the fence
 	past    Past   // nil: there is no append-only file
 	spill   *Spill // nil: nothing is spilled
 }
@@ -157,6 +159,10 @@ func (l *Log) Raw(stream []byte, db int, gaps []Gap) {
 
 // add appends a command to the last block, behind a SELECT if its database is another one. mu is held.
 func (l *Log) add(db int, words [][]byte) {
+	if l.fenced.Load() {
+		l.drop()
+		return
+	}
 	b := l.ring.room(l, roomFor(words))
 	data := b.data
 	if db != l.db {

@@ -29,7 +29,17 @@ type Claim struct {
 	Stopped  bool      `json:",omitempty"` // it was the primary of Term, and has loaded the data that its Stop names
 	Durable  bool      `json:",omitempty"` // it has loaded a log that is flushed to disk before every reply
 	Force    bool      `json:",omitempty"` // an operator wants this server, whatever is lost
+	Rank     Rank      `json:",omitempty"`
 }
+
+// Rank is a server's health as a failover candidate. Lower is better.
+type Rank uint8
+
+const (
+	Healthy  Rank = iota
+	Warming       // it cannot serve everything yet, and loses to a server with the same data
+	Impaired      // it would lose data or refuse writes as the primary, and also loses to an in-sync replica with less data
+)
 
 // empty reports that the server has nothing to lose. One that was emptied by a client still has a history.
 func (c *Claim) empty() bool { return !c.HasData && !c.known() }
@@ -194,11 +204,21 @@ func (b *ballot) eligible(c *Claim) bool {
 	return !c.Unfit && (c.Priority != 0 || c.ID == s.Last) && (s.Primary == "" || m.InStep || m.Synced > 0)
 }
 
-// best is the eligible server that no other one exceeds; among several, the first in the order of compare.
+// contends reports whether a server is eligible, and not passed over as impaired. It is passed over only for one that
+// has all its data or is in sync, and so has every write that was acknowledged synchronously. A restarted primary may
+// have been stopped in an orderly way, which must lose nothing.
+func (b *ballot) contends(c *Claim) bool {
+	return b.eligible(c) && (c.Rank < Impaired || !slices.ContainsFunc(b.claims, func(o *Claim) bool {
+		m := b.s.Find(o.ID)
+		return b.eligible(o) && o.Rank < Impaired && ((m.InStep || m.Complete) && c.ID != b.s.Last || o.Position.Contains(c.Position))
+	}))
+}
+
+// best is the contending server that no other one exceeds; among several, the first in the order of compare.
 func (b *ballot) best() (best *Claim) {
 	for _, c := range b.claims {
-		exceeded := slices.ContainsFunc(b.claims, func(o *Claim) bool { return b.eligible(o) && o.exceeds(c) })
-		if b.eligible(c) && !exceeded && (best == nil || b.compare(c, best) < 0) {
+		exceeded := slices.ContainsFunc(b.claims, func(o *Claim) bool { return b.contends(o) && o.exceeds(c) })
+		if b.contends(c) && !exceeded && (best == nil || b.compare(c, best) < 0) {
 			best = c
 		}
 	}
@@ -214,6 +234,7 @@ func (b *ballot) compare(x, y *Claim) int {
 		prefer(x.known(), y.known()),
 		cmp.Compare(my.Synced, mx.Synced),
 		cmp.Compare(y.Offset, x.Offset),
+		cmp.Compare(x.Rank, y.Rank),
 		prefer(x.ID == b.s.Last, y.ID == b.s.Last),
 		cmp.Compare(x.Priority, y.Priority),
 		prefer(!x.Passive, !y.Passive),
@@ -286,6 +307,8 @@ func (b *ballot) patience(c *Claim, starting bool) time.Duration {
 	switch {
 	case !other, replica && !inSync:
 		return 0
+	case replica && c.Rank == Impaired:
+		return awaitAny
 	case replica, c.Stopped, b.s.Primary != "" && !inSync && !starting:
 		return awaitEqual
 	case inSync && b.s.Primary == "":

@@ -42,6 +42,8 @@ func TestElection(t *testing.T) {
 		force   = func(c *Claim) { c.Force = true }
 		empty   = func(c *Claim) { c.HasData = false }
 		forked  = func(c *Claim) { c.Position.Forks = []Fork{{"h", 10}} }
+		warming = func(c *Claim) { c.Rank = Warming }
+		ill     = func(c *Claim) { c.Rank = Impaired }
 		met     = &Sighting{Boot: "p"}
 		late    = &Sighting{Stop: &Stop{Term: 2, Boot: "p", Position: Position{History: "h", Offset: 20}}}
 		stopped = &Sighting{Boot: "p", Stop: &Stop{Term: 3, Position: Position{History: "h", Offset: 20}}}
@@ -59,6 +61,14 @@ func TestElection(t *testing.T) {
 		{"priority decides between equals", false, "a b", nil, []Claim{at("a", "h", 20), at("b", "h", 20, first)}, "b", "a"},
 		{"priority 0", false, "a b", nil, []Claim{at("a", "h", 10), at("b", "h", 20, never)}, "a", ""},
 		{"a stopping replica", false, "a b", nil, []Claim{at("a", "h", 20, unfit), at("b", "h", 20)}, "b", ""},
+		{"indexes decide before priority", false, "a b", nil, []Claim{at("a", "h", 20, first, warming), at("b", "h", 20)}, "b", "a"},
+		{"but not before data", false, "a b", nil, []Claim{at("a", "h", 20, warming), at("b", "h", 10)}, "a", "b"},
+		{"an impaired replica loses to an in-sync one with less", false, "a b", nil, []Claim{at("a", "h", 20, ill), at("b", "h", 10)}, "b", ""},
+		{"also in sync mode", false, "a b", nil, []Claim{at("a", "h", 20, ill, sync), at("b", "h", 10, sync)}, "b", ""},
+		{"and to an out-of-sync one with as much", false, "a", nil, []Claim{at("a", "h", 20, ill, sync), at("b", "h", 20, sync)}, "b", "a"},
+		{"but not to one that may lack acknowledged writes", false, "a", nil, []Claim{at("a", "h", 20, ill, sync), at("b", "h", 10, sync)}, "a", ""},
+		{"it is better than none", false, "a b", nil, []Claim{at("a", "h", 20, ill), at("b", "h", 20, unfit)}, "a", ""},
+		{"a restarted primary with more is not passed over", true, "a", nil, []Claim{at("p", "h", 20, ill), at("a", "h", 10)}, "p", "a"},
 		{"no candidate", false, "a", nil, []Claim{at("a", "h", 20, unfit)}, "blocked", ""},
 		{"a replica with more has not claimed yet", false, "a b", nil, []Claim{at("a", "h", 10), at("b", "h", 20, passive)}, "await b", ""},
 		{"an out-of-sync replica has more", false, "a", nil, []Claim{at("a", "h", 10), at("b", "h", 20)}, "b", "a"},

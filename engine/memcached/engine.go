@@ -13,6 +13,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/insight"
+	"github.com/cachesrv/cachesrv/engine/internal/condition"
 	"github.com/cachesrv/cachesrv/engine/internal/quota"
 )
 
@@ -44,6 +45,7 @@ type Engine struct {
 	replicas    replicas
 	replica     atomic.Pointer[replica] // the last one, which may have ended; nil: the server has never followed another
 	group       membership
+	conditions  condition.Set          // without the status in the group: see allConditions
 	turning     sync.Mutex             // one order to follow another server at a time
 	next        atomic.Pointer[string] // whom the latest order has it follow, until it does; nil: nobody
 	binary      *binaryTable
@@ -91,6 +93,7 @@ func New(store *core.Store, conf *config.Settings, log hclog.Logger) (*Engine, e
 	if err := e.group.init(e); err != nil {
 		return nil, err
 	}
+	e.watchConditions()
 	e.recall(store.Warm().Memo)
 	e.quotas.Start(store, conf, log)
 	return e, nil

@@ -151,7 +151,7 @@ func (g *membership) demote() {
 // Place implements member.Server.
 func (g *membership) Place() member.Place {
 	h, offset := logPosition(g.e.replicas.log)
-	p := member.Place{Priority: 100, History: h.ID, Offset: offset, Sync: g.Synchronous(), Waiting: g.barrier.Waiting(), Fault: g.faults.reason()}
+	p := member.Place{Priority: 100, History: h.ID, Offset: offset, Sync: g.Synchronous(), Waiting: g.barrier.Waiting()}.With(g.e.conditions.Read())
 	if r := g.e.replica.Load(); p.Fault == "" && r.follows() {
 		p.Follows = r.up.Load()
 	}
@@ -174,14 +174,6 @@ func (g *membership) Position() (p group.Position, durable bool) {
 		}
 	}
 	return p, false
-}
-
-// NotReady returns the reason why the server is not a working member of its group; "" if it is, or has no group.
-func (e *Engine) NotReady() string {
-	if s := e.group.Status(); e.group.on && s.Code != member.StatusOK {
-		return s.String()
-	}
-	return ""
 }
 
 // HasData implements member.Server.

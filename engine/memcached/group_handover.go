@@ -31,10 +31,9 @@ func (g *membership) whilePaused(handOver func() error) error {
 	defer func() { <-g.handover }()
 	g.pause.on.Store(true)
 	defer g.pause.end()
-	tx := g.e.store.NewTx()
-	tx.Enter()
-	tx.Exclusive(func() {}) // waits for the requests that have not seen the pause
-	tx.Leave()
+	if !g.e.conditions.AwaitStore(func(name string, f func()) { engine.Go(name, g.e.log, f) }, g.drain) {
+		return g.whileFenced(handOver)
+	}
 	g.Settle(g.e.replicas.log.End()) // the last chance to ask for the acknowledgements that replies wait for
 	g.freeze(changelog.HandingOver, true)
 	err := handOver()
@@ -42,6 +41,26 @@ func (g *membership) whilePaused(handOver func() error) error {
 		g.freeze(changelog.HandingOver, false)
 	}
 	return err
+}
+
+// drain waits for the requests that are running.
+func (g *membership) drain() {
+	tx := g.e.store.NewTx()
+	tx.Enter()
+	defer tx.Leave()
+	tx.Exclusive(func() {})
+}
+
+// whileFenced runs a handover while a request is stuck in the store. Without a lease that is not acknowledged, and
+// nothing expires. If it changes an item later, this server needs a full sync.
+func (g *membership) whileFenced(handOver func() error) error {
+	m := g.Present()
+	if m == nil {
+		return engine.ErrStopped
+	}
+	g.e.log.Warn("handing over without waiting for the request that is running; it will not be acknowledged")
+	defer m.Fence()()
+	return handOver()
 }
 
 // freeze adds or removes reasons why this server must not write to its change log on its own: while there is one,

@@ -12,7 +12,7 @@ import (
 func (s *session) order(word string, rest [][]byte) (reply string) {
 	switch {
 	case word == "INFO":
-		text := fmt.Sprintf("config_loads:%d\r\nlease_supported:1\r\n%s", s.e.conf.Loads(), s.e.replicationInfo())
+		text := fmt.Sprintf("config_loads:%d\r\nlease_supported:1\r\n%s%s", s.e.conf.Loads(), s.e.replicationInfo(), s.e.healthInfo())
 		return fmt.Sprintf("$%d\r\n%s", len(text), text)
 	case len(rest) != 2:
 		return "-ERR wrong number of arguments"

@@ -14,7 +14,9 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/delivery"
+	"github.com/cachesrv/cachesrv/engine/group/member"
 	"github.com/cachesrv/cachesrv/engine/insight"
+	"github.com/cachesrv/cachesrv/engine/internal/condition"
 	"github.com/cachesrv/cachesrv/engine/stat"
 )
 
@@ -30,6 +32,7 @@ type reading struct {
 	store        core.Stats
 	memory       core.Memory
 	tier         core.TierStats
+	conditions   condition.List
 	user, system time.Duration // of CPU
 }
 
@@ -38,6 +41,7 @@ func (e *Engine) reading() *reading {
 	if server := e.server.Load(); server != nil {
 		r.net, r.conns, r.most = server.Stats(), server.Count(), server.MaxClients()
 	}
+	r.conditions = e.allConditions()
 	r.user, r.system = engine.CPUTime()
 	return r
 }
@@ -63,6 +67,7 @@ func (e *Engine) Samples(give func(stat.Sample)) {
 	r := e.reading()
 	stat.Samples(generalRows, r, give)
 	stat.Samples(monitoringRows, r, give)
+	r.conditions.Samples(give)
 	e.quotas.Samples(give)
 	tx := e.store.NewTx()
 	if tx.TryEnter() {
@@ -74,7 +79,8 @@ func (e *Engine) Samples(give func(stat.Sample)) {
 	e.insight.Samples(tx, int(e.conf.Int("metrics-prefixes")), insight.Names{}, give)
 }
 
-var generalRows = slices.Concat(serverRows, countRows, trafficRows, storeRows, tierRows, udpRows, replicationRows, groupRows)
+var generalRows = slices.Concat(serverRows, countRows, trafficRows, storeRows, tierRows, udpRows, replicationRows, groupRows,
+	condition.Rows(func(r *reading) condition.List { return r.conditions }))
 
 // monitoringRows are metrics that stats does not report.
 var monitoringRows = append(delivery.Rows[*reading](), stat.Gauge("up", "1 while the server responds.", "", func(*reading) any { return 1 }))
@@ -270,7 +276,7 @@ var groupRows = []statRow{
 		return nil
 	})),
 	stat.Gauge("group_ready", "1 while this member is healthy; otherwise group_status gives the reason.", "", inGroup(func(g *membership) any {
-		if g.e.NotReady() == "" {
+		if g.Status().Code == member.StatusOK {
 			return 1
 		}
 		return 0

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/internal/condition"
 	"github.com/cachesrv/cachesrv/engine/internal/tierwait"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
@@ -43,7 +44,8 @@ var sections = []section{
 	{name: "Memory", rows: slices.Concat(memoryRows, tierwait.Rows(func(r *reading) core.TierStats { return r.e.store.TierStats() }))},
 	{name: "Persistence", rows: slices.Concat(persistenceRows, saveRows, appendOnlyRows, backupRows, loadingRows)},
 	{name: "Stats", rows: statsRows},
-	{name: "Replication", rows: fromReplication(slices.Concat(replication.ReplicationRows, replication.GroupRows))},
+	{name: "Replication", rows: slices.Concat(fromReplication(slices.Concat(replication.ReplicationRows, replication.GroupRows)),
+		condition.Rows(func(r *reading) condition.List { return r.conditions() }))},
 	{name: "CPU", rows: cpuRows},
 	{name: "Modules", things: moduleRows{}},
 	{name: "Commandstats", rare: true, things: commandRows},
@@ -73,7 +75,8 @@ type reading struct {
 	aof     func() persistence.LogFigures
 	backups func() persistence.BackupFigures
 
-	repl *replication.Report
+	repl       *replication.Report
+	conditions func() condition.List
 }
 
 func (e *Engine) reading(tx *core.Tx) *reading {
@@ -92,7 +95,8 @@ func (e *Engine) reading(tx *core.Tx) *reading {
 		aof:     sync.OnceValue(e.data.LogFigures),
 		backups: sync.OnceValue(e.data.BackupFigures),
 
-		repl: e.repl.NewReport(),
+		repl:       e.repl.NewReport(),
+		conditions: sync.OnceValue(e.repl.AllConditions),
 	}
 }
 
@@ -164,6 +168,7 @@ func (e *Engine) Samples(give func(stat.Sample)) {
 		}
 	}
 	exporterSamples(r, give)
+	r.conditions().Samples(give)
 	e.shared.Quotas.Samples(give)
 	e.limits.Samples(give)
 	e.insight.Samples(tx, int(e.settings.Int("metrics-prefixes")), r.e.keyNames(), give)

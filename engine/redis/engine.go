@@ -95,6 +95,8 @@ type Engine struct {
 	migrations migrate.Pool
 	oomScore   oomScore
 
+	aofFailure, saveFailure failure
+
 	// What loops change lies behind what every request of every loop reads.
 	timed   atomic.Int64 // of those that wait, with a timeout
 	blocked atomic.Int64 // clients that wait
@@ -190,6 +192,7 @@ func newEngine(store *core.Store, settings *config.Settings, log hclog.Logger, f
 		return e, err
 	}
 	e.limits = tenants.LimitsOf(&e.shared)
+	e.watchConditions()
 	return e, nil
 }
 

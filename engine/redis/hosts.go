@@ -8,12 +8,10 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
-	"github.com/cachesrv/cachesrv/engine/group/member"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/migrate"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
-	"github.com/cachesrv/cachesrv/engine/redis/internal/scriptstore"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/snapshot"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/ft"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/generic"
@@ -260,17 +258,6 @@ func (e host) DisconnectClients(except *engine.Conn) {
 	})
 }
 
-// NotReady returns why the server is not ready in its group, in its cluster or as a replica, or "" if it is ready.
-func (e *Engine) NotReady() string {
-	if !e.repl.Group.On {
-		return e.repl.Replica.Fault()
-	}
-	if s := e.repl.Group.Health(); s.Code != member.StatusOK {
-		return s.String()
-	}
-	return ""
-}
-
 // SwapDataset atomically replaces the dataset for all clients.
 func (e host) SwapDataset(l *snapshot.Loader) {
 	h := e.internalClient()
@@ -279,7 +266,6 @@ func (e host) SwapDataset(l *snapshot.Loader) {
 	h.Tx.Exclusive(func() {
 		gone := h.Tx.TakeOver()
 		h.st.dirty.Add(int64(max(gone, 1)))
-		_ = e.scripts.functions.Change(func(*scriptstore.LibrarySet) (*scriptstore.LibrarySet, error) { return l.Libs, nil })
 		e.snapshots.ClearAux(h.Tx)
 		l.Records.Install(h.Tx)
 		if h.Tx.Ready() {

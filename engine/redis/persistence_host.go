@@ -65,7 +65,7 @@ func (k persistenceHost) Placed(at aof.Place, was []changelog.Stretch, db int) {
 // Refuse sets or clears a reason for which the dispatcher rejects commands.
 func (k persistenceHost) Refuse(why persistence.Reason, on bool) {
 	bit := map[persistence.Reason]uint32{persistence.Absent: command.AlertLoading, persistence.Unsaved: command.AlertUnsaved, persistence.Unlogged: command.AlertUnlogged}[why]
-	if on {
+	if k.noteRefusal(bit, on); on {
 		k.alert.Or(bit)
 	} else {
 		k.alert.And(^bit)

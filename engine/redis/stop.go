@@ -148,7 +148,7 @@ func (c *client) awaitStop(w stopWish) {
 	c.block(0, string(resp.AppendError(nil, errStop.Error())))
 	engine.Go("shutdown", e.log, func() {
 		if e.prepareStop(w) == nil {
-			e.scripts.killAll()
+			e.repl.AbortScripts(0)
 			e.server.Load().AskStop("SHUTDOWN")
 			return
 		}

@@ -34,13 +34,14 @@ type request struct {
 	Entry json.RawMessage `json:",omitempty"` // to append to the log
 
 	// To any member:
-	Report   bool            `json:",omitempty"` // a replica's passive claim; whether a server is the primary
-	Renounce uint64          `json:",omitempty"` // stop acknowledging the primary of that term, and claim its role
-	Log      bool            `json:",omitempty"` // asks for its last log index
-	Gone     string          `json:",omitempty"` // asks whether it is the Raft leader and that member is no longer a voter
-	Led      uint64          `json:",omitempty"` // asks whether it follows the leader of that term, and when it last acknowledged an earlier one
-	Ask      json.RawMessage `json:",omitempty"` // for the server: see Options.Ask
-	Await    uint64          `json:",omitempty"` // waits, with a timeout, until its server has applied that index
+	Report      bool            `json:",omitempty"` // a replica's passive claim; whether a server is the primary
+	CanHandOver bool            `json:",omitempty"` // Report: fail unless the server could hand over to To
+	Renounce    uint64          `json:",omitempty"` // stop acknowledging the primary of that term, and claim its role
+	Log         bool            `json:",omitempty"` // asks for its last log index
+	Gone        string          `json:",omitempty"` // asks whether it is the Raft leader and that member is no longer a voter
+	Led         uint64          `json:",omitempty"` // asks whether it follows the leader of that term, and when it last acknowledged an earlier one
+	Ask         json.RawMessage `json:",omitempty"` // for the server: see Options.Ask
+	Await       uint64          `json:",omitempty"` // waits, with a timeout, until its server has applied that index
 
 	from string // the requesting host; "": this one
 }
@@ -101,6 +102,11 @@ func (m *Member) answer(q *request) *reply {
 	}
 	if q.Ask != nil {
 		return m.answerAsk(q.Ask)
+	}
+	if q.CanHandOver {
+		if err := m.CanHandOver(q.To); err != nil {
+			return &reply{Error: err.Error()}
+		}
 	}
 	if q.Report || q.Renounce != 0 {
 		return m.report(q.Renounce)

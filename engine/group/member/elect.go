@@ -16,7 +16,7 @@ const reportPatience = 250 * time.Millisecond
 func (m *Member) describe(c *group.Claim) {
 	place := m.place()
 	c.HasData, c.Offset, c.Priority = m.o.Server.HasData(), place.Offset, place.Priority
-	c.Sync, c.Unfit = place.Sync, place.Fault != ""
+	c.Sync, c.Unfit, c.Rank = place.Sync, place.Fault != "", place.Rank
 	if s, ok := m.o.Server.(Candidate); ok {
 		c.Position = new(group.Position)
 		*c.Position, c.Durable = s.Position()

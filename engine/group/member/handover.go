@@ -18,8 +18,8 @@ var (
 	errStays     = errors.New("the handover was not committed, so this server stays the primary")
 )
 
-// HandOver promotes a replica that has all data: the one at the address to, or the first that has caught up (""). The
-// caller blocks all writes meanwhile.
+// HandOver promotes a replica that has all data: the one at the address to, or the healthiest (""). The caller
+// blocks all writes meanwhile, or holds a Fence.
 func (m *Member) HandOver(to string, timeout time.Duration) error {
 	for begin := time.Now(); ; m.rest(5 * time.Millisecond) {
 		m.mu.Lock()
@@ -30,20 +30,9 @@ func (m *Member) HandOver(to string, timeout time.Duration) error {
 		if !leads {
 			return errNotLead
 		}
-		fit := false
-		for i := range s.Members {
-			o := &s.Members[i]
-			if !o.InStep || to == "" && o.Stays || to != "" && o.Address() != to {
-				continue
-			}
-			r, err := m.ask(o.ID, control(o), &request{Beacon: &b})
-			if errors.Is(err, syscall.ECONNREFUSED) || err == nil && (r.Place.Fault != "" || to == "" && r.Place.Priority == 0) {
-				continue
-			}
-			fit = true
-			if own := m.o.Server.Place(); err == nil && r.Place.Follows && r.Place.History == own.History && r.Place.Offset >= own.Offset {
-				return m.yield(o.ID)
-			}
+		fit, ready := m.successor(s, b, to)
+		if ready != "" {
+			return m.yield(ready)
 		}
 		switch {
 		case !fit && to != "":
@@ -59,6 +48,34 @@ func (m *Member) HandOver(to string, timeout time.Duration) error {
 		default:
 		}
 	}
+}
+
+// successor asks the in-sync replicas for their places. fit: one of them may get the role. ready is one of the best
+// rank that has all data, "" if none has yet.
+func (m *Member) successor(s *group.State, b group.Beacon, to string) (fit bool, ready string) {
+	best := group.Impaired + 1
+	for i := range s.Members {
+		o := &s.Members[i]
+		if !o.InStep || to == "" && o.Stays || to != "" && o.Address() != to {
+			continue
+		}
+		r, err := m.ask(o.ID, control(o), &request{Beacon: &b})
+		if errors.Is(err, syscall.ECONNREFUSED) || err == nil && !m.mayReceive(r.Place, to) {
+			continue
+		}
+		if fit = true; err != nil || r.Place.Rank > best {
+			continue
+		}
+		if r.Place.Rank < best {
+			best, ready = r.Place.Rank, ""
+		}
+		if own := m.o.Server.Place(); r.Place.Follows && r.Place.History == own.History && r.Place.Offset >= own.Offset {
+			if ready = o.ID; best == group.Healthy {
+				break
+			}
+		}
+	}
+	return fit, ready
 }
 
 // StopsIn announces that the server is about to exit, and limits how long it waits for a handover to be committed: the
@@ -95,13 +112,13 @@ func (m *Member) AskHandOver(to string) error {
 // dropped from the in-sync set (see group.Node.Drops), which also settles the outcome.
 func (m *Member) yield(id string) error {
 	m.mu.Lock()
-	c := m.node.Yield(m.clock(), id)
+	c, fenced := m.node.Yield(m.clock(), id), m.fences > 0
 	m.publish()
 	m.mu.Unlock()
 	if c == nil {
 		return errNoReplica
 	}
-	if m.stopping.Load() {
+	if fenced || m.place().Fault != "" { // this server could not replace its successor
 		c.Keep = slices.DeleteFunc(c.Keep, func(kept string) bool { return kept == m.id })
 	}
 	err := errNoLeader

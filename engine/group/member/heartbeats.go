@@ -34,15 +34,7 @@ func (m *Member) acknowledge(b group.Beacon, unleased bool) *reply {
 
 // place returns the server's Place, with the member's own reasons against a promotion.
 func (m *Member) place() Place {
-	p := m.o.Server.Place()
-	switch {
-	case m.stopping.Load():
-		p.Fault = "the server is stopping"
-	case m.panicked.Load():
-		p.Fault = panicked
-	case m.consensus.files.refused.Load(): // it would not learn that it is the primary
-		p.Fault = "the Raft log cannot be written; free disk space in " + m.o.Dir
-	}
+	p := m.o.Server.Place().With(m.conditions())
 	p.Follows = p.Follows && p.Fault == ""
 	return p
 }
@@ -118,7 +110,7 @@ func (m *Member) sendHeartbeats(id string) {
 			}
 			if r.Place.Follows && r.Place.History == place.History && r.Place.Offset >= before {
 				followed = time.Now()
-			} else if r.Place.Fault != "" {
+			} else if r.Place.Fault != "" || r.Place.Rank == group.Impaired && !r.Place.Follows {
 				followed = time.Time{}
 			}
 			before = place.Offset
@@ -149,6 +141,7 @@ func (m *Member) acknowledged(id string, b group.Beacon, r *reply, behind time.D
 	if r.Acknowledged {
 		m.node.Acked(id, b)
 	}
+	m.reports[id] = replicaReport{r.Place, time.Now()}
 	if r.Place.Fault == "" && r.Place.Priority != 0 {
 		m.responded = time.Now()
 	}

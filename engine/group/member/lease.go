@@ -61,7 +61,7 @@ func (m *Member) publish() {
 // leaseEnd converts a lease of the node to a time; zero if there is none. mu is held.
 func (m *Member) leaseEnd(until time.Duration) time.Time {
 	switch {
-	case until == 0, m.deserted, m.closing():
+	case until == 0, m.fences > 0, m.deserted, m.closing():
 		return time.Time{}
 	case m.o.Patience == nil || slices.ContainsFunc(m.node.State().Members, func(o group.Member) bool { return o.InStep }):
 		return m.started.Add(min(until, forever))

@@ -89,6 +89,11 @@ type Place struct {
 	Sync     bool   `json:",omitempty"` // replication-durability is sync
 	Waiting  bool   `json:"-"`          // a synchronous reply is waiting for replicas
 	Fault    string `json:",omitempty"` // why it must not be promoted
+
+	// The server's other conditions: see With.
+	Rank     group.Rank `json:",omitempty"`
+	status   Status     // why it is not ready
+	stepDown string     // why it should give up the primary role
 }
 
 // Member is one process's membership of a group. Its methods may be called from any goroutine.
@@ -131,6 +136,8 @@ type Member struct {
 	stop        *group.Stop                // the last orderly stop of an earlier process as the primary
 	notice      *group.Stop                // see Stopped
 	seen        map[string]*group.Sighting // members that this process has been connected to
+	reports     map[string]replicaReport   // as the primary, by member
+	fences      int                        // see Fence
 	health      health
 
 	listener  *controlListener
@@ -194,7 +201,7 @@ func Open(o Options) (*Member, error) {
 	m := &Member{
 		at: o.Member, agreed: o.Begin, elections: map[string]*group.Election{}, silence: make(chan raft.Observation, 16), casts: casts{to: map[string]*cast{}}, next: make(chan struct{}),
 		o: o, log: o.Log, boot: hex.EncodeToString(boot), started: time.Now(), busy: map[string]bool{}, heartbeats: map[string]bool{},
-		blocked: map[string]string{}, seen: map[string]*group.Sighting{}, grants: grants{expiry: map[string]time.Duration{}, fenced: map[string]bool{}},
+		reports: map[string]replicaReport{}, blocked: map[string]string{}, seen: map[string]*group.Sighting{}, grants: grants{expiry: map[string]time.Duration{}, fenced: map[string]bool{}},
 		due: make(chan struct{}, 1), vote: make(chan struct{}, 1), seats: make(chan struct{}, 1), turn: make(chan struct{}, 1), quit: make(chan struct{}), alone: make(chan struct{}),
 	}
 	m.skew = m.clockSkew(m.started)
@@ -392,6 +399,7 @@ func (m *Member) learn(a Agreement, index uint64) {
 	}
 	if s.Term != m.node.State().Term {
 		m.cut = true // the new primary may exit before it has connected
+		clear(m.reports)
 	}
 	m.node.LearnAt(m.clock(), s)
 	m.links.learn(name, s)
@@ -438,6 +446,9 @@ func (m *Member) run() {
 		claim, claims := m.node.Claims(now)
 		m.touch()
 		m.publish()
+		if s, ok := m.o.Server.(Unblocker); ok && m.node.Joined() && m.node.State().Primary != "" {
+			s.Unblock(m.node.Leads())
+		}
 		behind := m.behind
 		lost := joined && !m.leaving && m.o.Patience != nil && !m.touched.IsZero() && time.Since(m.touched) > m.o.Patience()
 		next := tick // work in progress is checked again soon
@@ -463,6 +474,9 @@ func (m *Member) run() {
 		}
 		for _, c := range drops {
 			m.propose(c)
+		}
+		if place.stepDown != "" {
+			m.stepDown(place.stepDown)
 		}
 		m.startHeartbeats()
 		m.watchPrimary()

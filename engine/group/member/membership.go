@@ -22,6 +22,8 @@ type Membership struct {
 	system     atomic.Pointer[engine.System]        // nil: the real host
 	opened     atomic.Bool                          // Open has been called: a group decides the server's role
 
+	renewing sync.Mutex // held to change renewal, and to grant a lease from it; a leaf
+
 	mu       sync.Mutex // guards what follows
 	member   *Member
 	changing chan struct{} // closed when the member has been replaced; nil: it is not being replaced
@@ -74,8 +76,13 @@ func (s *Membership) Hold(offset uint64) { s.held.Store(offset) }
 func (s *Membership) Holds(safe uint64) bool { return s.held.Load() > safe }
 
 // RenewBy sets a function that Leased calls for the remaining lease time whenever the known lease has expired; nil
-// removes it.
+// removes it. A new function ends the known lease.
 func (s *Membership) RenewBy(ask func() time.Duration) {
+	s.renewing.Lock()
+	defer s.renewing.Unlock()
+	if ask != nil {
+		s.Grant(time.Time{})
+	}
 	if ask == nil {
 		s.renewal.Store(nil)
 		return
@@ -93,8 +100,13 @@ func (s *Membership) renewed() bool {
 	if left <= 0 {
 		return false
 	}
-	s.Grant(now.Add(left))
-	return true
+	s.renewing.Lock()
+	current := s.renewal.Load() == ask
+	if current {
+		s.Grant(now.Add(left))
+	}
+	s.renewing.Unlock()
+	return current || s.renewal.Load() == nil || s.renewed()
 }
 
 // LeasedAt is Leased for callers that have already read both clocks: the lease clock, and the wall clock in Unix ns.

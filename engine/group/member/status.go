@@ -3,6 +3,7 @@
 package member
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -23,6 +24,7 @@ const (
 	StatusNoPrimary   = "no-primary"
 	StatusNoLease     = "no-lease"
 	StatusSyncing     = "syncing"
+	StatusIndexing    = "indexing"
 	StatusFault       = "fault"
 	StatusStopping    = "stopping"
 	StatusLeft        = "left"
@@ -62,9 +64,16 @@ func (m *Member) Status() Status {
 }
 
 func (m *Member) status() Status {
-	fault := ""
+	fault, otherwise := "", Status{Code: StatusOK}
 	if m.o.Server != nil {
-		fault = m.place().Fault
+		switch p := m.place(); {
+		case p.status.Code == StatusStopping:
+			return p.status
+		case p.status.Code == StatusIndexing && p.Fault == "":
+			otherwise = p.status
+		default:
+			fault = cmp.Or(p.Fault, p.status.Reason)
+		}
 	}
 	noQuorum := Status{StatusNoQuorum, "no Raft leader can be reached: start the missing members, or take over if they are lost for good"}
 	quorumLost := m.quorumLost(settle)
@@ -85,11 +94,11 @@ func (m *Member) status() Status {
 	case !m.node.Joined():
 		return Status{StatusJoining, "this process has not joined its group yet"}
 	case m.node.Leads() && fault == "" && time.Now().Before(m.leaseEnd(m.node.Until())):
-		return Status{Code: StatusOK}
+		return otherwise
 	case fault != "":
 		return Status{StatusFault, fault}
 	case m.o.Server != nil && s.Find(m.id).InStep && !m.node.Orphaned(now) && (!quorumLost || !m.health.unleased):
-		return Status{Code: StatusOK}
+		return otherwise
 	case quorumLost:
 		return noQuorum
 	case m.o.Server == nil:

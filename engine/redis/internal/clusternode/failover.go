@@ -11,6 +11,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/cluster"
 	"github.com/cachesrv/cachesrv/engine/group"
 	"github.com/cachesrv/cachesrv/engine/group/member"
+	"github.com/cachesrv/cachesrv/engine/internal/condition"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 )
@@ -26,6 +27,8 @@ var (
 	errPrimarySilent  = errors.New("the primary does not respond, and may still accept writes")
 	errOtherCandidate = errors.New("another replica is in sync with the primary, and will be promoted automatically")
 )
+
+var errPrimaryDown error = command.ReplyError("ERR Master is down or failed, please use CLUSTER FAILOVER FORCE")
 
 // CLUSTER FAILOVER [FORCE | TAKEOVER]
 //
@@ -45,6 +48,12 @@ func cmdCLUSTERFAILOVER(c Request) error {
 		return errJoining
 	case r.IsPrimary && (!alone || m.InTouch()):
 		return errToReplica
+	}
+	if worst := n.repl.Conditions.Read().Worst(); !force && worst.Election >= condition.Last {
+		return command.Errorf("ERR this replica cannot take over (%s); CLUSTER FAILOVER FORCE promotes it anyway", worst.Reason)
+	}
+	if p := r.Shard.Group.Primary; !force && (p == "" || r.state.IsDown(p)) {
+		return errPrimaryDown
 	}
 	_, self := r.state.Find(n.self())
 	run := func() error {

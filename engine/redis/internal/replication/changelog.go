@@ -22,6 +22,8 @@ type ChangeLog struct {
 	foreign bool // this server is a replica
 
 	complete atomic.Bool // the log receives every change: it is foreign or has a reader
+	replica  atomic.Bool // foreign, once the store has switched
+	aborted  atomic.Bool // the data has writes that were dropped behind a fence, and no full sync has replaced it
 }
 
 // maxSpill limits the bytes of changes that are spilled to disk for slow readers when there is no append-only file.
@@ -75,8 +77,13 @@ func (c *ChangeLog) setForeign(primary bool) (whole bool) {
 		c.mgr.store.SetJournal(c.Log)
 	}
 	c.complete.Store(primary || c.readers > 0)
+	c.replica.Store(primary)
+	c.mgr.unfence(primary)
 	return whole
 }
+
+// isForeign reports whether the log holds a primary's stream. It does not wait for a change that is in progress.
+func (c *ChangeLog) isForeign() bool { return c.replica.Load() }
 
 // isComplete reports whether the log receives every change, which makes its history worth preserving. It may be called
 // with the store held.

@@ -8,8 +8,11 @@ import (
 
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/changelog"
+	"github.com/cachesrv/cachesrv/engine/internal/condition"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
+
+var errFailoverStalled error = command.ReplyError("BUSY FAILOVER cannot start while a command blocks the server.")
 
 // failoverState tracks a FAILOVER in progress. Writes block until it ends, and are then rejected as writes to a
 // replica.
@@ -117,6 +120,12 @@ func cmdFAILOVER(c Request) error {
 		if w.target.Phase.Load() != PhaseOnline {
 			return errFailoverOffline
 		}
+	}
+	if err := c.mgr.host.ScriptBusy(); err != nil { // this server has to become a replica first
+		return err
+	}
+	if c.mgr.Conditions.Read().Has(condition.Stalled) {
+		return errFailoverStalled
 	}
 	if !h.Begin() {
 		return ErrFailoverRuns

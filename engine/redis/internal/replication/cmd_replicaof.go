@@ -34,13 +34,17 @@ func cmdREPLICAOF(c Request) error {
 	case mgr.Group.On:
 		return errGroupElects
 	}
-	if err := mgr.host.ScriptBusy(); err != nil { // a role change needs the store exclusively, and the script may hold it indefinitely
+	// A role change needs the store exclusively, and a script may hold it indefinitely. A primary whose lease has been
+	// withdrawn is being replaced, and aborts it.
+	noOne := command.EqualFold(c.Args[1], "no") && command.EqualFold(c.Args[2], "one")
+	replaced := !noOne && mgr.Group.Unleased(mgr.alert.Load())
+	if err := mgr.host.ScriptBusy(); err != nil && !replaced {
 		return err
 	}
 	// A server that is switching primaries or being promoted still counts as a replica; the role change waits for that.
 	host, port, follows := mgr.Replica.PrimaryAddr()
 	changes := c.Multi != nil && len(c.Multi.After) > 0 // role changes queued by the same transaction
-	if command.EqualFold(c.Args[1], "no") && command.EqualFold(c.Args[2], "one") {
+	if noOne {
 		if follows || changes {
 			c.changeRole(promote)
 			mgr.log.Info("MASTER MODE enabled", "by", by)
@@ -57,7 +61,12 @@ func cmdREPLICAOF(c Request) error {
 		c.Status("OK Already connected to specified master")
 		return nil
 	}
-	c.changeRole(func() error { return mgr.Replica.ReplicateFrom(name, int(n), false, nil) })
+	c.changeRole(func() error {
+		if replaced {
+			mgr.AbortScripts(0)
+		}
+		return mgr.Replica.ReplicateFrom(name, int(n), false, nil)
+	})
 	mgr.log.Info("REPLICAOF enabled", "primary", name, "port", n, "by", by)
 	c.OK()
 	return nil

@@ -65,6 +65,9 @@ func (c *fullSync) emptyByIntent() bool {
 	if c.l.upstream != nil {
 		return c.answer.Known
 	}
+	if c.l.mgr.Changes.aborted.Load() && c.l.f.managed() { // the script may have written the only keys; a copy is saved
+		return true
+	}
 	// A head that has lost its data stays at offset 0 until it has synced with its upstream.
 	return c.l.mgr.Global.config.Load().role == roleSecondary && c.answer.Offset > 0
 }

@@ -88,6 +88,9 @@ func (g *Group) replicaCount() (n int) {
 
 // Lease implements member.Server.
 func (g *Group) Lease(until time.Time) {
+	if g.mgr.Changes.Fenced() { // writes would not be recorded
+		until = time.Time{}
+	}
 	g.Grant(until)
 	g.mgr.store.HoldExpiryFrom(g.Wall(until).UnixMilli()) // after the lease, another primary may control expiry
 	g.RecheckReplies()
@@ -97,6 +100,10 @@ func (g *Group) Lease(until time.Time) {
 // Lead implements member.Server.
 func (g *Group) Lead() {
 	g.wasPrimary = true
+	if g.mgr.Changes.Fenced() && !g.mgr.Changes.isForeign() { // it was elected again before it became a replica
+		g.mgr.shared.Drain()
+		g.mgr.unfence(false)
+	}
 	if from := g.mgr.takeoverSource(); from != nil {
 		if err := g.mgr.Replica.follow(from, false); err != nil {
 			g.mgr.log.Error("Cannot replicate the server in cluster-takes-over", "error", err)
@@ -136,20 +143,7 @@ func (g *Group) Place() member.Place {
 		priority = 0 // never promoted automatically; CLUSTER FAILOVER ignores the priority
 	}
 	return member.Place{Follows: state == stageConnected.String(), History: mgr.Changes.History().ID, Offset: mgr.Changes.End(), Priority: priority,
-		Sync: g.Durability.Int() != 0, Waiting: g.Barrier.Waiting(), Fault: g.fault()}
-}
-
-// fault returns why the server is unhealthy: a replica fault, or disk errors that make a primary refuse writes.
-func (g *Group) fault() string {
-	switch alert := g.mgr.alert.Load(); {
-	case alert&command.AlertReplica != 0:
-		return g.mgr.Replica.Fault()
-	case alert&command.AlertUnlogged != 0:
-		return "writes are refused because the append-only file cannot be written; free disk space"
-	case alert&command.AlertUnsaved != 0:
-		return "writes are refused because snapshots fail; free disk space and run BGSAVE"
-	}
-	return ""
+		Sync: g.Durability.Int() != 0, Waiting: g.Barrier.Waiting()}.With(mgr.Conditions.Read())
 }
 
 // Position implements member.Candidate.

@@ -49,6 +49,10 @@ func cmdGroupFAILOVER(c Request) error {
 		return errFailoverReplica
 	case to != "" && !slices.ContainsFunc(m.State().Members, func(o group.Member) bool { return !o.Arbiter && o.ID != m.ID() && o.Address() == to }):
 		return errFailoverTarget
+	case c.mgr.Primary.Failover.InProgress():
+		return ErrFailoverRuns
+	case m.CanHandOver(to) != nil:
+		return errNoGoodReplica
 	case !c.mgr.Primary.Failover.Begin():
 		return ErrFailoverRuns
 	}
@@ -65,13 +69,22 @@ func cmdGroupFAILOVER(c Request) error {
 func (mgr *Manager) HandOver(to string, timeout time.Duration, force func() error) error {
 	defer mgr.Primary.Failover.end()
 	begin := time.Now()
-	mgr.pauseWrites(true)
+	if mgr.Replica.IsHead() { // suspending its link needs the store, and its scripts only read
+		mgr.host.AbortScripts(scriptGrace, nil)
+	}
+	mgr.Global.suspend(true)
+	mgr.host.PauseWrites(true)
 	defer mgr.pauseWrites(false)
+	drained := mgr.Conditions.AwaitStore(func(name string, f func()) { engine.Go(name, mgr.log, f) }, mgr.shared.Drain)
 	defer mgr.Changes.Hush(changelog.HandingOver, false)
 	mgr.SendFinalGetAck()
 	m := mgr.Group.Present()
 	if m == nil {
 		return errNoQuorum
+	}
+	if !drained {
+		mgr.log.Warn("Handing over without waiting for the command that is running; it will not be acknowledged")
+		defer m.Fence()()
 	}
 	err := m.HandOver(to, timeout)
 	if err != nil && force != nil {
@@ -147,13 +160,17 @@ func cmdSENTINELfailover(c Request) error {
 	if !slices.ContainsFunc(s.Members, func(o group.Member) bool { return o.InStep && !o.Arbiter && o.ID != s.Primary }) {
 		return errNoGoodReplica
 	}
-	if !c.mgr.data.Start("failover", func() {
-		if err := m.AskHandOver(""); err != nil {
-			c.mgr.log.Warn("The planned failover has failed", "reason", err)
+	return c.Commit(func() error {
+		if err := m.AskCanHandOver(""); err != nil {
+			return command.Errorf("%v: %v", errNoGoodReplica, err)
 		}
-	}) {
-		return engine.ErrStopped
-	}
-	c.OK()
-	return nil
+		if !c.mgr.data.Start("failover", func() {
+			if err := m.AskHandOver(""); err != nil {
+				c.mgr.log.Warn("The planned failover has failed", "reason", err)
+			}
+		}) {
+			return engine.ErrStopped
+		}
+		return nil
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine/changelog"
+	"github.com/cachesrv/cachesrv/engine/internal/condition"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/stat"
 )
@@ -113,7 +114,7 @@ type linkStats struct {
 
 	lag      time.Duration
 	fault    string // see Replica.Fault
-	priority int64  // replica-priority, or 0 during a fault
+	priority int64  // replica-priority, or 0 if a condition forbids a promotion
 }
 
 func asReplica(read func(f *linkStats) any) func(*Report) any {
@@ -177,11 +178,10 @@ func (f *Replica) stats() *linkStats {
 	} else if p.read > p.applied {
 		p.lag = max(time.Since(conn.Heard()), 0)
 	}
-	if p.fault = f.Fault(); p.fault == "" {
+	list := f.mgr.Conditions.Read()
+	p.fault = list.First(func(c condition.Condition) bool { return c.Name == condition.ReplicaFault }).Reason
+	if list.Worst().Election != condition.Never {
 		p.priority = f.mgr.settings.Int("replica-priority")
-	}
-	if f.mgr.host.Stopping() { // changes applied from now on may be missing from the final snapshot
-		p.priority = 0
 	}
 	return p
 }

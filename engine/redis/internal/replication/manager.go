@@ -22,6 +22,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/cluster"
 	"github.com/cachesrv/cachesrv/engine/group/member"
+	"github.com/cachesrv/cachesrv/engine/internal/condition"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/snapshot"
 	"github.com/cachesrv/cachesrv/engine/redis/persistence"
@@ -50,8 +51,9 @@ type Host interface {
 	Publish(channel, payload []byte)
 	// ScriptBusy returns the BUSY error while a script is overdue.
 	ScriptBusy() error
-	// Stopping reports that a shutdown has begun.
-	Stopping() bool
+	// AbortScripts kills the scripts that have been running for some time, each after a call of before. If that is
+	// nil, it spares those that have written.
+	AbortScripts(runningFor time.Duration, before func())
 }
 
 // Applier runs the commands of a replication stream.
@@ -140,6 +142,8 @@ type Manager struct {
 	Global    Global
 	LocalKeys LocalKeys
 
+	Conditions condition.Set // without the status in the group: see AllConditions
+
 	// ShutdownDeadline is when a shutdown stops waiting for replicas, in Unix milliseconds; 0 if none is waiting.
 	ShutdownDeadline atomic.Int64
 }
@@ -151,6 +155,7 @@ func (mgr *Manager) Init(host Host, s *command.Server, data *persistence.Engine,
 	mgr.Replica = newReplica(mgr)
 	mgr.Changes.init(mgr)
 	mgr.Global.init(mgr)
+	mgr.watchConditions()
 }
 
 // Start applies the settings and subscribes to their changes.

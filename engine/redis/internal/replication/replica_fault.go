@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/cachesrv/cachesrv/engine/internal/condition"
 )
 
 // errReplicaFault ends a connection to the primary for a reason that is already logged and that Fault returns.
@@ -34,7 +36,16 @@ func (f *Replica) hasDiverged() bool {
 }
 
 // repaired is called when a full sync has replaced the data.
-func (f *Replica) repaired() { f.setDiverged("") }
+func (f *Replica) repaired() {
+	f.setDiverged("")
+	f.mgr.Changes.aborted.Store(false)
+	f.mgr.store.ForgetReadErrors()
+}
+
+// needsFullSync reports whether the data has diverged, or has lost values of its disk tier.
+func (f *Replica) needsFullSync() bool {
+	return f.hasDiverged() || condition.NeedsFullSync(f.mgr.store)
+}
 
 func (f *Replica) setDiverged(reason string) {
 	f.mu.Lock()
