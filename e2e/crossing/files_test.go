@@ -29,7 +29,7 @@ func (c column) slowly(d *dataset.Dataset, s *harness.Server, running string, be
 }
 
 func TestSnapshot(t *testing.T) {
-	withAndWithoutTier(t, func(c column) {
+	inEveryVariant(t, func(c column) {
 		s := c.start()
 		d := c.fill(c.cache(s), dataset.Saved)
 		c.slowly(d, s, "rdb_bgsave_in_progress", func() { d.PointInTime(func() { c.must(s, "BGSAVE") }) })
@@ -39,7 +39,7 @@ func TestSnapshot(t *testing.T) {
 }
 
 func TestAOF(t *testing.T) {
-	withAndWithoutTier(t, func(c column) {
+	inEveryVariant(t, func(c column) {
 		flags := []string{"--appendonly=yes", "--auto-aof-rewrite-percentage=0"}
 		s := c.start(flags...)
 		d := c.fill(c.cache(s), dataset.Saved)
@@ -53,7 +53,7 @@ func TestAOFRewriteWithPreamble(t *testing.T) { rewrite(t, "yes") }
 func TestAOFRewriteAsCommands(t *testing.T) { rewrite(t, "no") }
 
 func rewrite(t *testing.T, preamble string) {
-	withAndWithoutTier(t, func(c column) {
+	inEveryVariant(t, func(c column) {
 		flags := []string{"--appendonly=yes", "--auto-aof-rewrite-percentage=0", "--aof-use-rdb-preamble=" + preamble}
 		s := c.start(flags...)
 		d := c.fill(c.cache(s), dataset.Saved)
@@ -68,7 +68,7 @@ func rewrite(t *testing.T, preamble string) {
 }
 
 func TestMemoryFile(t *testing.T) {
-	withAndWithoutTier(t, func(c column) {
+	inEveryVariant(t, func(c column) {
 		flags := []string{"--memory-file=" + filepath.Join(c.TempDir(), "memory"), "--maxmemory=64mb"}
 		if c.tiered {
 			port := "--port=" + strconv.Itoa(harness.FreePort(c))
@@ -86,7 +86,7 @@ func TestMemoryFile(t *testing.T) {
 }
 
 func TestBackup(t *testing.T) {
-	withAndWithoutTier(t, func(c column) {
+	inEveryVariant(t, func(c column) {
 		s, target, restored := c.start(), "--target="+c.TempDir(), c.TempDir()
 		d := c.fill(c.cache(s), dataset.Saved)
 		d.PointInTime(func() {
@@ -100,7 +100,7 @@ func TestBackup(t *testing.T) {
 }
 
 func TestPointInTimeRestore(t *testing.T) {
-	withAndWithoutTier(t, func(c column) {
+	inEveryVariant(t, func(c column) {
 		s, restored := c.start("--appendonly=yes", "--aof-history-seconds=3600"), c.TempDir()
 		d := c.fill(c.cache(s), dataset.Saved)
 		d.PointInTime(func() { c.must(s, "FLUSHALL") })

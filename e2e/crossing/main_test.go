@@ -22,15 +22,25 @@ func TestMain(m *testing.M) { harness.MainApart(m, "ip", "link") }
 type column struct {
 	*testing.T
 	tiered bool
+	db     int // has the dataset
 }
 
-// withAndWithoutTier runs a way twice.
 func withAndWithoutTier(t *testing.T, way func(c column)) {
+	runAll(t, way, map[string]column{"memory": {}, "tier": {tiered: true}})
+}
+
+// inEveryVariant is withAndWithoutTier, and a run in a database other than 0.
+func inEveryVariant(t *testing.T, way func(c column)) {
+	runAll(t, way, map[string]column{"memory": {}, "tier": {tiered: true}, "database": {db: 1}})
+}
+
+func runAll(t *testing.T, way func(c column), variants map[string]column) {
 	t.Parallel()
-	for name, tiered := range map[string]bool{"memory": false, "tier": true} {
+	for name, c := range variants {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			way(column{t, tiered})
+			c.T = t
+			way(c)
 		})
 	}
 }
@@ -74,7 +84,7 @@ func addresses(servers []*harness.Server) (addrs []string) {
 }
 
 func (c column) cache(servers ...*harness.Server) dataset.Cache {
-	return dataset.Cache{Addrs: addresses(servers), Tiered: c.tiered}
+	return dataset.Cache{Addrs: addresses(servers), DB: c.db, Tiered: c.tiered}
 }
 
 // fill creates the dataset for a way that uses these mechanisms.
@@ -84,6 +94,9 @@ func (c column) fill(source dataset.Cache, uses ...dataset.Mechanism) *dataset.D
 	if c.tiered {
 		o.Ballast = ballast
 	}
+	if c.db != 0 {
+		o.Refused = map[string]string{"indexes": "db != 0", "aliases": "index"}
+	}
 	return dataset.New(c.T, source, o)
 }
 
@@ -92,6 +105,9 @@ func (c column) must(s *harness.Server, words ...string) harness.Reply {
 	c.Helper()
 	conn := s.Dial(c)
 	defer conn.Close()
+	if c.db != 0 {
+		conn.Ask(harness.Command("SELECT", strconv.Itoa(c.db)), "+OK\r\n")
+	}
 	r := conn.Do(words...)
 	if r.IsError() {
 		c.Fatalf("%.100q on %s: %v", words, s.Addr, r)
@@ -102,7 +118,11 @@ func (c column) must(s *harness.Server, words ...string) harness.Reply {
 // node starts a server in cluster mode. It stays a primary when it has lost its slots.
 func (c column) node(flags ...string) *harness.Server {
 	c.Helper()
-	return c.start(append([]string{"--cluster-enabled=yes", "--cluster-allow-replica-migration=no"}, flags...)...)
+	return c.start(c.nodeFlags(flags)...)
+}
+
+func (c column) nodeFlags(more []string) []string {
+	return append([]string{"--cluster-enabled=yes", "--cluster-databases=" + strconv.Itoa(c.db+1), "--cluster-allow-replica-migration=no"}, more...)
 }
 
 // cluster creates one of so many primaries.

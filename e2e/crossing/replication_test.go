@@ -11,7 +11,7 @@ import (
 )
 
 func TestFullSync(t *testing.T) {
-	withAndWithoutTier(t, func(c column) {
+	inEveryVariant(t, func(c column) {
 		primary, replica := c.start(), c.start()
 		d := c.fill(c.cache(primary), dataset.Replicated)
 		c.slowly(d, primary, "rdb_bgsave_in_progress", func() { c.must(replica, "REPLICAOF", "127.0.0.1", strconv.Itoa(primary.Port)) })
@@ -25,7 +25,7 @@ func TestFullSync(t *testing.T) {
 
 // The replicas are in sync from the start, so they get the data as commands.
 func TestFailover(t *testing.T) {
-	withAndWithoutTier(t, func(c column) {
+	inEveryVariant(t, func(c column) {
 		flags := []string{"--group=orders", "--replication-durability=sync"}
 		first := c.start(flags...)
 		flags = append(flags, "--group-join="+first.Addr)
@@ -51,7 +51,7 @@ func TestFailover(t *testing.T) {
 
 // A cluster node replicates a standalone server, and takes its place.
 func TestTakeoverByClusterNode(t *testing.T) {
-	withAndWithoutTier(t, func(c column) {
+	inEveryVariant(t, func(c column) {
 		old := c.start()
 		d := c.fill(c.cache(old), dataset.Replicated)
 		node := c.node("--cluster-takes-over=127.0.0.1 " + strconv.Itoa(old.Port))
@@ -67,7 +67,7 @@ func TestTakeoverByClusterNode(t *testing.T) {
 }
 
 func TestSecondaryRegion(t *testing.T) {
-	withAndWithoutTier(t, func(c column) {
+	inEveryVariant(t, func(c column) {
 		primary := []string{"--global-role=primary", "--global-secondaries=west"}
 		secondary := []string{"--global-role=secondary", "--global-region=west"}
 		follow := func(n, upstream *harness.Server) {

@@ -27,7 +27,7 @@ func (c column) migrate(from, to *harness.Server, first, last int) {
 }
 
 func TestAtomicMigration(t *testing.T) {
-	withAndWithoutTier(t, func(c column) {
+	inEveryVariant(t, func(c column) {
 		old := c.cluster(1)[0]
 		d := c.fill(c.cache(old), dataset.NewShard)
 		added := c.addNode(old)
@@ -38,23 +38,60 @@ func TestAtomicMigration(t *testing.T) {
 	})
 }
 
+// What a new shard receives must also reach its replica.
+func TestFailoverOfNewShard(t *testing.T) {
+	inEveryVariant(t, func(c column) {
+		const durability = "--replication-durability=sync"
+		old := c.cluster(1, durability)[0]
+		d := c.fill(c.cache(old), dataset.NewShard, dataset.Replicated)
+		added, replica := c.addNode(old, durability), c.node(durability)
+		c.run("cluster", "add", replica.Addr, "--addr="+old.Addr, "--replica-of="+added.Addr)
+		c.migrate(old, added, 8192, 16383)
+		added.AwaitInfo(c, "group_heirs", "1")
+		old.AwaitInfo(c, "group_voters", "3")
+		c.kill(added)
+		replica.AwaitInfo(c, "group_takes_writes", "1")
+		c.awaitAgreement(old, replica)
+		d.AwaitWrites()
+		d.Check("the failover of a new shard", c.cache(old))
+	})
+}
+
+// It must reach the shard's AOF too.
+func TestRestartOfNewShard(t *testing.T) {
+	inEveryVariant(t, func(c column) {
+		old := c.cluster(1)[0]
+		d := c.fill(c.cache(old), dataset.NewShard, dataset.Saved)
+		flags := []string{"--appendonly=yes", "--auto-aof-rewrite-percentage=0"}
+		added := c.addNode(old, flags...)
+		c.migrate(old, added, 8192, 16383)
+		c.kill(added)
+		added = c.startIn(added.Dir, c.nodeFlags(flags)...)
+		added.AwaitInfo(c, "group_takes_writes", "1")
+		c.awaitAgreement(old, added)
+		d.AwaitWrites()
+		d.Check("the restart of a new shard", c.cache(old))
+	})
+}
+
 // The steps are those of redis-cli --cluster reshard, for the slots of all samples and of the writer's keys.
 func TestKeyByKeyMigration(t *testing.T) {
-	withAndWithoutTier(t, func(c column) {
+	inEveryVariant(t, func(c column) {
 		old := c.cluster(1)[0]
 		d := c.fill(c.cache(old), dataset.NewShard)
 		added := c.addNode(old)
 		d.Demote(c.cache(old))
+		d.TTLDrift = harness.Patience // MIGRATE sends the remaining TTL, as in Redis, and this is its timeout
 		from, to := c.must(old, "CLUSTER", "MYID").Str, c.must(added, "CLUSTER", "MYID").Str
 		var slots []string
 		conn := old.Dial(c)
-		for _, key := range conn.Do("KEYS", "*").Strings() {
+		for _, key := range c.must(old, "KEYS", "*").Strings() {
 			if !dataset.IsBallast(key) {
 				slots = append(slots, conn.Do("CLUSTER", "KEYSLOT", key).Str)
 			}
 		}
 		slices.Sort(slots)
-		migrate := []string{"MIGRATE", "127.0.0.1", strconv.Itoa(added.Port), "", "0", strconv.Itoa(int(harness.Patience.Milliseconds())), "KEYS"}
+		migrate := []string{"MIGRATE", "127.0.0.1", strconv.Itoa(added.Port), "", strconv.Itoa(c.db), strconv.Itoa(int(harness.Patience.Milliseconds())), "KEYS"}
 		for _, slot := range slices.Compact(slots) {
 			c.must(added, "CLUSTER", "SETSLOT", slot, "IMPORTING", from)
 			c.must(old, "CLUSTER", "SETSLOT", slot, "MIGRATING", to)
@@ -76,10 +113,11 @@ func TestKeyByKeyMigration(t *testing.T) {
 
 // No client reads anything before the old shards are gone, so the new ones cannot fetch what they lack.
 func TestReplacingAllShards(t *testing.T) {
-	withAndWithoutTier(t, func(c column) {
+	inEveryVariant(t, func(c column) {
 		old := c.cluster(2)
+		early := c.addNode(old[0]) // it has no slots while the definitions are made
 		d := c.fill(c.cache(old...), dataset.NewShard)
-		added := []*harness.Server{c.addNode(old[0]), c.addNode(old[0])}
+		added := []*harness.Server{early, c.addNode(old[0])}
 		d.Resume(c.cache(slices.Concat(old, added)...))
 		c.run("cluster", "rebalance", "--addr="+added[0].Addr)
 		for _, n := range old {

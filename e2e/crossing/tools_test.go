@@ -4,6 +4,7 @@ package crossing
 
 import (
 	"testing"
+	"time"
 
 	"github.com/cachesrv/cachesrv/e2e/harness"
 	"github.com/cachesrv/cachesrv/e2e/internal/dataset"
@@ -13,6 +14,7 @@ import (
 func (c column) copy(from, to *harness.Server) {
 	c.Helper()
 	d := c.fill(c.cache(from), dataset.Copied)
+	d.TTLDrift = 5 * time.Second // as documented
 	tl := c.begin("copy", "--follow", from.Addr, to.Addr)
 	tl.awaitPrompt()
 	d.AwaitWrites()
@@ -23,15 +25,15 @@ func (c column) copy(from, to *harness.Server) {
 }
 
 func TestCopyIntoCluster(t *testing.T) {
-	withAndWithoutTier(t, func(c column) { c.copy(c.start(), c.cluster(2)[0]) })
+	inEveryVariant(t, func(c column) { c.copy(c.start(), c.cluster(2)[0]) })
 }
 
 func TestCopyFromCluster(t *testing.T) {
-	withAndWithoutTier(t, func(c column) { c.copy(c.cluster(2)[0], c.start()) })
+	inEveryVariant(t, func(c column) { c.copy(c.cluster(2)[0], c.start()) })
 }
 
 func TestClusterImport(t *testing.T) {
-	withAndWithoutTier(t, func(c column) {
+	inEveryVariant(t, func(c column) {
 		from, to := c.cluster(2)[0], c.cluster(3)[0]
 		d := c.fill(c.cache(from), dataset.Copied)
 		tl := c.begin("cluster", "import", from.Addr, "--addr="+to.Addr, "--pause=10m")

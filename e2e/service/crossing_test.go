@@ -137,7 +137,7 @@ func TestCrossingServerless(t *testing.T) {
 			return r.Status == "available" && holds(len(r.Shards)), fmt.Sprint(r)
 		})
 	}
-	d := dataset.New(t, cache, dataset.Options{Refused: []string{"quotas", "limits"}})
+	d := dataset.New(t, cache, dataset.Options{Refused: map[string]string{"quotas": "is not supported", "limits": "is not supported"}})
 	d.Grow(cache, 34<<20)
 	awaitShards("the cache has split", func(shards int) bool { return shards > 1 })
 	d.AwaitWrites()

@@ -88,10 +88,6 @@ func (d *Dataset) compareEntries(c *client) {
 
 func (d *Dataset) compareKeys(c *client) {
 	d.t.Helper()
-	var tolerance int64
-	if slices.Contains(d.Uses, Copied) { // it reads the remaining TTL, and documents this precision
-		tolerance = 5000
-	}
 	keys := d.readKeys(c)
 	for key, want := range d.keys {
 		got, ok := keys[key]
@@ -100,7 +96,7 @@ func (d *Dataset) compareKeys(c *client) {
 			d.fail(row, "key %s is missing", key)
 		case got.kind != want.kind || got.digest != want.digest:
 			d.fail(row, "key %s has another value, of type %s", key, got.kind)
-		case max(got.expires-want.expires, want.expires-got.expires) > tolerance:
+		case max(got.expires-want.expires, want.expires-got.expires) > d.TTLDrift.Milliseconds():
 			d.fail(row, "key %s expires at %d, not %d", key, got.expires, want.expires)
 		case got.tags != want.tags:
 			d.fail("tags", "key %s has %s, not %s", key, got.tags, want.tags)

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +21,7 @@ import (
 type Cache struct {
 	Addrs []string // the first one must be up; the writer tries the others when it fails
 	TLS   *tls.Config
+	DB    int
 
 	Tiered  bool
 	Managed bool // by the service, whose clients may use neither DEBUG nor CACHESRV STATE
@@ -51,7 +53,16 @@ func (c *client) dial(addr string) (*harness.Conn, error) {
 	}
 	context.AfterFunc(c.ctx, func() { _ = nc.Close() })
 	c.conns[addr] = &harness.Conn{Conn: nc, R: bufio.NewReader(nc)}
-	return c.conns[addr], nil
+	if c.DB == 0 {
+		return c.conns[addr], nil
+	}
+	replies, err := c.pipeline(addr, []string{"SELECT", strconv.Itoa(c.DB)})
+	if err == nil && replies[0].IsError() {
+		_ = nc.Close()
+		delete(c.conns, addr)
+		err = fmt.Errorf("SELECT on %s: %v", addr, replies[0])
+	}
+	return c.conns[addr], err
 }
 
 // pipeline sends commands to one node.

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cachesrv/cachesrv/e2e/harness"
 )
@@ -23,15 +24,19 @@ const (
 
 // Options describe a way in which data moves.
 type Options struct {
-	Uses    []Mechanism // none: every state must survive
-	Refused []string    // states that a serverless cache must refuse to create
-	Ballast int         // bytes of further strings, to exceed the memory of a cache with a tier
+	Uses    []Mechanism       // none: every state must survive
+	Refused map[string]string // states that the source must refuse to create, each with a part of the error
+	Ballast int               // bytes of further strings, to exceed the memory of a cache with a tier
 }
 
 // Dataset is the data of all rows. Its methods belong to the test's goroutine.
 type Dataset struct {
 	t *testing.T
 	Options
+
+	// TTLDrift is how much expiration times may change, for a way that sends the remaining TTL.
+	TTLDrift time.Duration
+
 	scratch *client // a server of its own, which has the registry and computes digests
 	writer  *writer
 
@@ -93,7 +98,7 @@ func (d *Dataset) registry(sections []harness.Samples) map[string]state {
 		if !slices.ContainsFunc(sections, func(section harness.Samples) bool { return section.State == s.name() }) {
 			d.t.Fatalf("state %s has no section in its family's testdata/samples.txt", s.name())
 		}
-		if s.has(d.t, d.Uses...) && !slices.Contains(d.Refused, s.name()) {
+		if s.has(d.t, d.Uses...) && d.Refused[s.name()] == "" {
 			d.states = append(d.states, s)
 		}
 	}
@@ -109,7 +114,7 @@ func (d *Dataset) create(c *client, sections []harness.Samples, registry map[str
 		switch {
 		case section.State != "" && !registered:
 			d.t.Fatalf("the samples of %s have a section for %s, which is not registered", section.Family, section.State)
-		case slices.Contains(d.Refused, section.State):
+		case d.Refused[section.State] != "":
 			d.wantRefusal(c, section)
 			continue
 		case !registered || s.has(d.t, d.Uses...):
@@ -141,9 +146,9 @@ func createSection(t testing.TB, c *client, section harness.Samples) {
 
 func (d *Dataset) wantRefusal(c *client, section harness.Samples) {
 	d.t.Helper()
-	replies := c.all(d.t, slices.Concat(section.Broadcasts, section.Writes))
-	if !slices.ContainsFunc(replies, func(r harness.Reply) bool { return r.IsError() && strings.Contains(r.Str, "is not supported") }) {
-		d.t.Errorf("row %s: the cache has not refused the samples", section.State)
+	want, replies := d.Refused[section.State], c.all(d.t, slices.Concat(section.Broadcasts, section.Writes))
+	if !slices.ContainsFunc(replies, func(r harness.Reply) bool { return r.IsError() && strings.Contains(r.Str, want) }) {
+		d.t.Errorf("the samples of %s were not refused with %q", section.State, want)
 	}
 }
 
