@@ -220,7 +220,7 @@ func (l *labels) Close() { l.closed = true }
 func labelsAux(afterKeys bool) *command.Aux {
 	const appends = "JAR.LABEL is not idempotent"
 	return &command.Aux{
-		Name: "labels", Scope: command.OneShard, Record: labelsRecord(afterKeys), Journal: []string{"jar.label"},
+		Name: "labels", Scope: command.EveryShard, Record: labelsRecord(afterKeys), Journal: []string{"jar.label"},
 		NotGiven: appends, NotCopied: appends, Digest: command.DigestOfCreate,
 		Entries: func(s *command.Server) []command.Entry {
 			return []command.Entry{{Create: command.Words("JAR.LABEL", labelsOf(s).add(""))}}
