@@ -82,7 +82,7 @@ func (c *client) changeFunctions(f func(*scriptstore.LibrarySet) (*scriptstore.L
 		if err == nil && c.Server.Cluster {
 			for _, lib := range old.Libs {
 				if set.Library(lib.Name) == nil {
-					c.Server.Dropped.Add(functionsState, 0, lib.Name)
+					c.Server.NoteDropped(c.Tx, functionsState, 0, lib.Name)
 				}
 			}
 		}

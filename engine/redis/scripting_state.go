@@ -16,8 +16,8 @@ func scriptingStates() []*command.Aux {
 		Name: functionsState, Scope: command.EveryShard, Entries: libraryEntries,
 		Record:   &command.Record{Libraries: true, Clear: clearLibraries},
 		Journal:  []string{"function|load", "function|delete", "function|flush", "function|restore"},
-		NewShard: command.Adopted,
-		Copy:     command.BeforeKeys, Probe: []string{"FUNCTION", "LIST"},
+		NewShard: command.Adopted, FromOldShard: oldLibraries,
+		Copy: command.BeforeKeys, Probe: []string{"FUNCTION", "LIST"},
 		Digest: command.DigestOfCreate,
 	}, {
 		Name: "scripts", Scope: command.EveryShard, Entries: scriptEntries,
@@ -33,10 +33,25 @@ func scriptingOf(s *command.Server) *scripting { return s.Engine.(host).scripts 
 
 func libraryEntries(s *command.Server) (list []command.Entry) {
 	for _, lib := range scriptingOf(s).functions.Load().Libs {
-		list = append(list, command.Entry{Name: lib.Name,
-			Create: command.Words("FUNCTION", "LOAD", "REPLACE", lib.Source), Remove: command.Words("FUNCTION", "DELETE", lib.Name)})
+		list = append(list, libraryEntry(lib.Name, lib.Source))
 	}
 	return list
+}
+
+func libraryEntry(name, source string) command.Entry {
+	return command.Entry{Name: name, Create: command.Words("FUNCTION", "LOAD", "REPLACE", source), Remove: command.Words("FUNCTION", "DELETE", name)}
+}
+
+func oldLibraries(sh command.OldShard) (list []command.Entry, err error) {
+	reply, err := sh.Request("FUNCTION", "LIST", "WITHCODE")
+	for _, lib := range reply.List {
+		fields := map[string]string{}
+		for rest := lib.List; len(rest) >= 2; rest = rest[2:] {
+			fields[rest[0].Text] = rest[1].Text
+		}
+		list = append(list, libraryEntry(fields["library_name"], fields["library_code"]))
+	}
+	return list, err
 }
 
 func clearLibraries(s *command.Server, _ *core.Tx) {

@@ -93,6 +93,8 @@ func (c Request) assignSlots(action group.Action, pairs bool) error {
 	switch {
 	case action == cluster.AddSlots && r.Shard != nil && !r.IsPrimary:
 		return errReplicaSlots
+	case action == cluster.AddSlots:
+		return c.addSlots(slots)
 	case action == cluster.DelSlots && (c.Multi == nil || !c.Multi.Running): // redis-cli --cluster fix uses a transaction to take over a slot from any owner
 		if slots = r.releasable(slots); len(slots) == 0 {
 			c.OK()
@@ -100,6 +102,20 @@ func (c Request) assignSlots(action group.Action, pairs bool) error {
 		}
 	}
 	return c.change(action, "", slots, true)
+}
+
+func (c Request) addSlots(slots cluster.Ranges) error {
+	n := c.node
+	change := &cluster.Change{Change: group.Change{Action: cluster.AddSlots}, Slots: slots}
+	return c.Commit(func() error {
+		change.ID = n.self()
+		if _, refused := n.state().Apply(change); refused == nil {
+			if err := n.adoptForSlot(slots[0].First); err != nil {
+				return err
+			}
+		}
+		return n.propose(change, true)
+	})
 }
 
 // releasable filters out the slots that another live node serves. In Redis, DELSLOTS only makes a node briefly forget a
@@ -231,7 +247,7 @@ func cmdCLUSTERSETSLOT(c Request) error {
 	case migrating:
 		return c.open(cluster.Migrate, peer, slot)
 	case importing:
-		return c.open(cluster.Import, peer, slot)
+		return c.startImport(peer, slot)
 	case own && sh != r.Shard && c.node.store.InSlot(slot) > 0:
 		return command.Errorf("ERR Can't assign hashslot %d to a different node while I still hold keys for this hash slot.", slot)
 	}
@@ -245,12 +261,29 @@ func cmdCLUSTERSETSLOT(c Request) error {
 		if err := n.checkSlotEmpty(r.ShardOf(slot), slot); err != nil {
 			return err
 		}
+		if err := n.prepareOwner(sh, slot); err != nil {
+			return err
+		}
 		err := n.propose(&cluster.Change{Change: group.Change{Action: cluster.SetSlot, ID: peer}, Slots: slots}, true)
 		if err == nil {
 			n.unmark(slot)
 		}
 		return err
 	})
+}
+
+// startImport opens a slot for importing, once this shard has the definitions that its keys may need.
+func (c Request) startImport(peer string, slot int) (err error) {
+	adopt := func() { err = c.node.adoptForImport(peer) }
+	if !c.Entered {
+		adopt()
+	} else if !c.Tx.Outside(adopt) {
+		return command.ErrClusterTx
+	}
+	if err != nil {
+		return command.ReplyError("ERR " + err.Error())
+	}
+	return c.open(cluster.Import, peer, slot)
 }
 
 // checkSlotEmpty returns an error if the shard that owns a slot still has keys in it, which would be lost. Tools that

@@ -3,8 +3,9 @@
 //
 // Routes is an immutable view of that state. The dispatcher tests one bit of it per request, and calls Request.Route only
 // if that does not admit the request. The files migration*.go are atomic slot migration; marks.go is the key-by-key kind.
+// Before a shard gets slots in either way, it adopts the definitions of the cluster (definitions*.go).
 //
-// Lock order: Node.changing, the store, Node.mu, the engine's pause.
+// Lock order: Node.changing, adopter.turn, the store, Node.mu, the engine's pause.
 package clusternode
 
 import (
@@ -100,6 +101,7 @@ func (n *Node) Init(host Host, s *command.Server, data *persistence.Engine, snap
 		n.Enable()
 		s.Shards = shard{n}
 	}
+	n.adopter = adopter{turn: make(chan struct{}, 1), bases: map[string]digests{}}
 	n.followSettings()
 	n.Migrations.init(n)
 }

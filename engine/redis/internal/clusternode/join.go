@@ -222,6 +222,7 @@ func (n *Node) change(join []string, in, left string, newID bool) error {
 	default:
 		n.slots = nil
 	}
+	bringsSlots := len(n.slots) > 0
 	if n.slots == nil {
 		n.restored = core.Slots{}
 	}
@@ -244,7 +245,10 @@ func (n *Node) change(join []string, in, left string, newID bool) error {
 		return err
 	}
 	o.Within, o.Left = in, left
-	return n.repl.Group.Start(o)
+	if err = n.repl.Group.Start(o); err == nil && bringsSlots {
+		n.data.Start("adopting definitions", n.adoptAfterJoin)
+	}
+	return err
 }
 
 // reset removes the node from its cluster. If hard is set, the node gets a new id.

@@ -66,6 +66,9 @@ func (j *MigrationJob) export() (release func(), err error) {
 	defer node.repl.Changes.RemoveReader()
 	s := &slotSender{j: j, conn: conn, bulk: node.repl.Bulk(conn), filter: SlotFilter{Table: node.table, Slots: new(core.Slots)}, rest: node.snapshots.Resting(copyPauseFactor)}
 	defer s.close()
+	if s.definitions, err = j.definitionsForOldTarget(); err != nil {
+		return release, err
+	}
 	if err := s.snapshot(); err != nil {
 		return release, err
 	}
@@ -89,6 +92,9 @@ func (j *MigrationJob) export() (release func(), err error) {
 		return release, err
 	}
 	if err := s.forward(node.repl.Changes.End()); err != nil {
+		return release, err
+	}
+	if err := s.sendDefinitions(); err != nil {
 		return release, err
 	}
 	if err := j.settleBacklog(); err != nil {
@@ -134,8 +140,14 @@ type slotSender struct {
 	filter      SlotFilter // passes the slots whose snapshot has been sent
 	sent        int64      // bytes
 	out         []byte
-	ackRequests int64  // GETACKs sent
-	rest        func() // called between units of work: see snapshot.Manager.Resting
+	ackRequests int64         // GETACKs sent
+	rest        func()        // called between units of work: see snapshot.Manager.Resting
+	definitions func() []byte // see definitionsForOldTarget
+}
+
+func (s *slotSender) sendDefinitions() error {
+	s.out = append(s.out, s.definitions()...)
+	return s.flush()
 }
 
 func (s *slotSender) close() {
@@ -163,6 +175,9 @@ func (s *slotSender) snapshot() error {
 	}
 	defer node.data.Finish()
 	s.j.enter(MoveSnapshot, "")
+	if err := s.sendDefinitions(); err != nil {
+		return err
+	}
 	s.reader = node.repl.Changes.FollowNew(changelog.Observer, nil)
 	node.repl.Changes.Reselect()                        // so that the filter knows the database before it forwards anything
 	s.reader.HoldMost(2 * uint64(s.j.Owner.BatchBytes)) // if a slot takes longer, the changes are read from disk

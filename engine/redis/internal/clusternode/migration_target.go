@@ -63,6 +63,9 @@ func (f *slotFetch) fetch() error {
 	if err := f.j.Owner.PrepareImport(f.j); err != nil {
 		return err
 	}
+	if err := f.j.adopt(beforeKeys); err != nil {
+		return err
+	}
 	for end := time.Now().Add(node.repl.Timeout()); ; {
 		var refused *psync.Refused
 		err := f.connect()
@@ -178,6 +181,9 @@ func (f *slotFetch) seen(words [][]byte) {
 // is as durable as an acknowledged client write.
 func (f *slotFetch) acknowledge() error {
 	j, state := f.j, MoveFollows
+	if err := f.followDefinitions(); err != nil {
+		return err
+	}
 	if f.last {
 		if err := j.settle("the target cannot persist the migrated data"); err != nil {
 			return err
@@ -190,6 +196,18 @@ func (f *slotFetch) acknowledge() error {
 	question := f.pendingAck
 	f.pendingAck = ""
 	return f.conn.AnswerSlots(j.ID, question)
+}
+
+// followDefinitions adopts what has changed on the source: once after the snapshot, so that little is left for the pause,
+// and once during the pause, in which the source accepts no change of a definition.
+func (f *slotFetch) followDefinitions() error {
+	switch {
+	case f.last:
+		return f.j.adopt(beforeHandover)
+	case f.pendingAck == "1":
+		return f.j.adopt(afterKeys)
+	}
+	return nil
 }
 
 // settle waits until the durability gate would release replies for all changes so far. failure starts its error.

@@ -42,6 +42,7 @@ type Node struct {
 	Migrations Migrations
 	Stats      SlotStats
 	jobs       jobs
+	adopter    adopter
 
 	On         bool
 	dir        string                 // directory of the committed cluster state

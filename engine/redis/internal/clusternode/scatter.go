@@ -204,18 +204,27 @@ func (n *Node) callShard(r *Routes, sh *cluster.Shard, request callRequest, dead
 		case response.Done:
 			return reply, nil
 		case response.Job == 0:
-			return nil, down("it runs an older version")
+			return nil, down(errOldShard)
 		}
 		request = callRequest{Job: response.Job}
 	}
 	return nil, down("timeout")
 }
 
-var errOpenControlPort = errors.New("its clients need a password but its control port does not; set group-secret on all nodes")
+var (
+	errOldShard        = errors.New("it runs an older version")
+	errOpenControlPort = errors.New("its clients need a password but its control port does not; set group-secret on all nodes")
+)
+
+// controlPortOpen reports whether a call could bypass the password of this node.
+func (n *Node) controlPortOpen() bool {
+	secret, _ := clusterSecret(n.settings.Get)
+	return secret == "" && !n.settings.Bool("tls-cluster") && n.host.HasPassword()
+}
 
 // serveCall answers a callRequest.
 func (n *Node) serveCall(q *callRequest) (response callResponse, err error) {
-	if secret, _ := clusterSecret(n.settings.Get); secret == "" && !n.settings.Bool("tls-cluster") && n.host.HasPassword() {
+	if len(q.Words) > 0 && !isDefinitionsCall(q.Words) && n.controlPortOpen() {
 		return response, errOpenControlPort
 	}
 	j := n.jobs.take(q.Job)
@@ -253,6 +262,10 @@ func (n *Node) startJob(q *callRequest) *job {
 		defer close(j.done)
 		if !inCharge() {
 			j.err = command.ErrSlotsMoved
+			return
+		}
+		if isDefinitionsCall(q.Words) {
+			j.reply, j.err = n.serveDefinitions(q.Words)
 			return
 		}
 		if j.reply, j.err = n.shared.Engine.Call(q.User, q.Origin, q.Words); q.Slots != 0 && !inCharge() {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/changelog"
+	"github.com/cachesrv/cachesrv/engine/internal/replies"
 )
 
 // Aux describes one kind of state that is not a key's value, such as the indexes. For each way in which data moves it
@@ -44,6 +45,8 @@ type Aux struct {
 	// NewShard is how the state reaches a shard that gets slots.
 	NewShard Transfer
 	NotGiven string
+	// FromOldShard, which is optional, lists the entries of a shard whose release has no registry, for the transfer Adopted.
+	FromOldShard func(sh OldShard) ([]Entry, error)
 	// Warm adds another shard's entry to this node's cache, for the transfer Warmed.
 	Warm func(s *Server, e Entry) error
 	// Backlog returns the number of background writes that must reach the keys before the shard gives up its last slot,
@@ -81,6 +84,14 @@ const (
 	WithKeys                     // each migrated key is followed by its entry
 	Drained                      // the source turns the state into keys: see Backlog
 )
+
+// OldShard is the primary of a shard whose release has no registry.
+type OldShard interface {
+	// Call runs a Callable command. It returns errors.ErrUnsupported if the shard accepts none.
+	Call(words ...string) (reply []byte, err error)
+	// Request runs a command on the client port, as the user of replication.
+	Request(words ...string) (replies.Value, error)
+}
 
 // CopyPhase orders a state relative to the keys of a copy.
 type CopyPhase string

@@ -6,6 +6,8 @@ import (
 	"hash/maphash"
 	"slices"
 	"sync"
+
+	"github.com/cachesrv/cachesrv/core"
 )
 
 // maxDropped is how many removals a node remembers.
@@ -26,8 +28,12 @@ func droppedHash(state string, db int, name string) uint64 {
 	}{state, name, db})
 }
 
-// Add records the removal of an entry of a state.
-func (d *Dropped) Add(state string, db int, name string) {
+// NoteDropped records the removal of an entry of a state, unless a slot migration has caused it.
+func (s *Server) NoteDropped(tx *core.Tx, state string, db int, name string) {
+	if !s.Cluster || tx.Cause == core.CauseMigration {
+		return
+	}
+	d := &s.Dropped
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.hashes = append(d.hashes, droppedHash(state, db, name)); len(d.hashes) > maxDropped {

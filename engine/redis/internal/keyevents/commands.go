@@ -194,7 +194,7 @@ func (s *state) change(c *command.Context, t target, r *rule, record [][]byte) (
 				c.Tell(record...)
 			}
 			if found && r == nil {
-				c.Server.Dropped.Add(rulesState, t.db, t.stream)
+				c.Server.NoteDropped(c.Tx, rulesState, t.db, t.stream)
 			}
 		})
 	})

@@ -10,17 +10,17 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
-// WriteSlots is WriteCommands for selected slots, without the functions. rest is called between batches of the scan.
+// WriteSlots is WriteCommands for selected slots, without the definitions. rest is called between batches of the scan.
 func (mgr *Manager) WriteSlots(ctx context.Context, w io.Writer, slots *core.Slots, rest, began func()) error {
 	s := &snapshotWriter{recordWriter: mgr.recordWriter(), slots: slots, rest: rest}
 	s.commands, s.pieces = true, true
 	return s.run(ctx, w, began)
 }
 
-// beginSlots writes the families' state that the target needs besides the keys.
+// beginSlots writes the state that applies to the keys that follow.
 func (s *snapshotWriter) beginSlots() {
 	for aux := range s.mgr.table.EachAux {
-		if aux.NewShard != command.Streamed && (aux.NewShard != command.Adopted || !command.IsPrivate(append(aux.Commands(s.mgr.shared), command.Words("-"))[0])) {
+		if aux.NewShard != command.Streamed {
 			continue
 		}
 		for _, words := range aux.Commands(s.mgr.shared) {

@@ -70,7 +70,7 @@ func cmdLIMIT(c *command.Context) error {
 			found := limits.find(args[0]) != nil
 			if found {
 				limits.define(without(args[0]))
-				c.Server.Dropped.Add(limitsState, 0, args[0])
+				c.Server.NoteDropped(c.Tx, limitsState, 0, args[0])
 				changed(c)
 			}
 			c.Flag(found)

@@ -72,7 +72,7 @@ func deleteQuota(c *command.Context, name string) error {
 	i := slices.IndexFunc(defined, func(d config.Quota) bool { return d.Name == name })
 	if i >= 0 {
 		m.Define(c.Tx, slices.Delete(defined, i, i+1))
-		c.Server.Dropped.Add(quotasState, 0, name)
+		c.Server.NoteDropped(c.Tx, quotasState, 0, name)
 		changed(c)
 	} else if !c.Tx.Replays() && slices.ContainsFunc(m.List(), func(q *quota.Quota) bool { return q.Name == name }) {
 		return command.Errorf("ERR quota '%s' is defined by the setting 'quota'", name)

@@ -276,7 +276,12 @@ func dropAll(server *command.Server, tx *core.Tx) {
 
 // flushed drops the indexes along with their database, as Redis does.
 func flushed(server *command.Server, tx *core.Tx, db int) {
-	if db <= 0 {
-		dropAll(server, tx)
+	if db > 0 {
+		return
 	}
+	s := command.StateOf[*state](server)
+	for _, e := range s.catalog.Load().list {
+		s.noteRemoved(tx, e)
+	}
+	dropAll(server, tx)
 }

@@ -286,10 +286,7 @@ func (r *request) dropEntry(e *entry, deletes bool) error {
 			return err
 		}
 	}
-	for _, alias := range r.catalog.Load().aliasesOf(e) {
-		r.Server.Dropped.Add(aliasesState, 0, alias)
-	}
-	r.Server.Dropped.Add(indexesState, 0, e.def.Name)
+	r.noteRemoved(r.Tx, e)
 	r.change(r.Tx, func(c *catalog) { delete(c.entries, e.def.Name) })
 	r.noteDropped(e.def.Name, true)
 	for _, key := range keys {
@@ -387,7 +384,7 @@ func (r *request) deleteAlias(missing error) error {
 		}
 		r.change(r.Tx, func(c *catalog) { delete(c.aliases, alias) })
 		r.noteDropped(alias, true)
-		r.Server.Dropped.Add(aliasesState, 0, alias)
+		r.Server.NoteDropped(r.Tx, aliasesState, 0, alias)
 		r.record("FT._ALIASDELIFX", alias)
 		return nil
 	})

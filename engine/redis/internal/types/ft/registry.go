@@ -3,9 +3,11 @@
 package ft
 
 import (
+	"errors"
 	"maps"
 	"slices"
 
+	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
@@ -20,15 +22,15 @@ func states() []*command.Aux {
 		Name: indexesState, Scope: command.EveryShard, Entries: indexEntries,
 		Record:   record,
 		Journal:  []string{"ft._createifnx", "ft._alterifnx", "ft._dropindexifx"},
-		NewShard: command.Adopted,
-		Copy:     command.BeforeKeys, Probe: []string{"FT._LIST"},
+		NewShard: command.Adopted, FromOldShard: oldIndexes,
+		Copy: command.BeforeKeys, Probe: []string{"FT._LIST"},
 		Digest: command.DigestOfCreate,
 	}, {
 		Name: aliasesState, Scope: command.EveryShard, Entries: aliasEntries,
 		Record:   record,
 		Journal:  []string{"ft.aliasupdate", "ft._aliasdelifx"},
-		NewShard: command.Adopted,
-		Copy:     command.BeforeKeys, Probe: []string{"FT._ALIASLIST"},
+		NewShard: command.Adopted, FromOldShard: oldAliases,
+		Copy: command.BeforeKeys, Probe: []string{"FT._ALIASLIST"},
 		Digest: command.DigestOfCreate,
 	}}
 }
@@ -56,4 +58,53 @@ func aliasEntries(server *command.Server) (list []command.Entry) {
 
 func aliasEntry(alias, index string) command.Entry {
 	return command.Entry{Name: alias, Create: toWords("FT.ALIASUPDATE", alias, index), Remove: toWords("FT._ALIASDELIFX", alias)}
+}
+
+func oldIndexes(sh command.OldShard) (list []command.Entry, err error) {
+	reports, err := oldReports(sh)
+	for _, one := range reports {
+		list = append(list, indexEntry(one.Words))
+	}
+	return list, err
+}
+
+func oldAliases(sh command.OldShard) (list []command.Entry, err error) {
+	reports, err := oldReports(sh)
+	for _, one := range reports {
+		for _, alias := range one.Aliases {
+			list = append(list, aliasEntry(alias, one.Words[0]))
+		}
+	}
+	return list, err
+}
+
+// oldReports asks a shard about each of its indexes, as a coordinator does.
+func oldReports(sh command.OldShard) ([]report, error) {
+	reply, err := sh.Call("FT._LIST")
+	if errors.Is(err, errors.ErrUnsupported) { // then search does not work in its cluster
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	names, err := decodeAll[[]string]([][]byte{reply})
+	if err != nil {
+		return nil, err
+	}
+	replies := make([][]byte, len(names[0]))
+	for i, name := range names[0] {
+		if replies[i], err = sh.Call("FT.INFO", name); err != nil {
+			return nil, err
+		}
+	}
+	reports, err := decodeAll[report](replies)
+	return slices.DeleteFunc(reports, func(one report) bool { return one.Words == nil }), err
+}
+
+// noteRemoved records that an index and its aliases are being dropped.
+func (s *state) noteRemoved(tx *core.Tx, e *entry) {
+	for _, alias := range s.catalog.Load().aliasesOf(e) {
+		s.server.NoteDropped(tx, aliasesState, 0, alias)
+	}
+	s.server.NoteDropped(tx, indexesState, 0, e.def.Name)
 }
