@@ -86,6 +86,21 @@ func TestDealtFilesHaveAllKeysOnce(t *testing.T) {
 	}
 }
 
+func TestDealingFilesOfSeveralVersions(t *testing.T) {
+	var out bytes.Buffer
+	d := NewDealer([]io.Writer{&out}, func(*Record) (int, error) { return 0, nil })
+	for _, pass := range []func(io.Reader) error{d.Expect, d.Deal} {
+		for _, version := range []int{10, 12, 11} {
+			if err := pass(bytes.NewReader(file(version, nil))); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	if err := d.Close(); err != nil || !bytes.HasPrefix(out.Bytes(), []byte("REDIS0012")) {
+		t.Errorf("%q, %v", out.Bytes(), err)
+	}
+}
+
 func TestDealingRefuses(t *testing.T) {
 	if _, err := deal(t, 2, file(10, nil), file(11, nil)); !errors.Is(err, errVersions) {
 		t.Error(err)

@@ -17,6 +17,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/vfs"
 	"github.com/cachesrv/cachesrv/core/vfs/crypt"
+	"github.com/cachesrv/cachesrv/engine/redis"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 	"github.com/cachesrv/cachesrv/service/internal/datadir"
 	"github.com/cachesrv/cachesrv/service/internal/records"
@@ -56,7 +57,7 @@ func StageData(ctx context.Context, s *state.State, c *records.Cache, dir string
 		defer out.Close()
 		to, files = append(to, out), append(files, out)
 	}
-	if err := distributeKeys(ctx, s, c, dir, rdb.NewDealer(to, placeIn(c))); err != nil {
+	if err := distributeKeys(ctx, s, c, dir, redis.NewDealer(to, placeIn(c))); err != nil {
 		return err
 	}
 	for _, f := range files {
@@ -90,13 +91,23 @@ func placeIn(c *records.Cache) func(*rdb.Record) (int, error) {
 
 // distributeKeys reads all source files of a new cache into the files of its shards.
 func distributeKeys(ctx context.Context, s *state.State, c *records.Cache, dir string, to *rdb.Dealer) error {
+	for _, pass := range []func(io.Reader) error{to.Expect, to.Deal} {
+		if err := readSources(ctx, s, c, dir, pass); err != nil {
+			return err
+		}
+	}
+	return to.Close()
+}
+
+// readSources calls f with each source file of a new cache.
+func readSources(ctx context.Context, s *state.State, c *records.Cache, dir string, f func(io.Reader) error) error {
 	read := func(name string, open func() (io.ReadCloser, error)) error {
 		in, err := open()
 		if err != nil {
 			return err
 		}
 		defer in.Close()
-		switch err := to.Deal(contextReader{ctx, in}); {
+		switch err := f(contextReader{ctx, in}); {
 		case errors.As(err, new(*rdb.Damage)):
 			return fmt.Errorf("%s is damaged: %w", name, err)
 		case err != nil:
@@ -123,7 +134,7 @@ func distributeKeys(ctx context.Context, s *state.State, c *records.Cache, dir s
 	if c.FromSnapshot == "" && len(c.FromFiles) == 0 {
 		return errNoOrigin
 	}
-	return to.Close()
+	return nil
 }
 
 var errNoOrigin = errors.New("the source of the initial data is no longer known") // fail rather than create an empty cache

@@ -106,8 +106,10 @@ func saveShard(s *state.State, r *records.Snapshot, id string) (size int64, err 
 		if c == nil || c.Shard(id) == nil {
 			return 0, fmt.Errorf("%s no longer has a shard %s", r.Of.ID, id)
 		}
-		from := c.Shard(id).Primary
-		if err = nil; !r.Final { // a replica may lack the latest writes, which would be lost with the cache
+		var from string
+		if r.Final { // a replica may lack later writes, which would be lost with the cache
+			from, err = c.Shard(id).Primary, nil
+		} else {
 			from, err = caughtUp(s, c, c.Shard(id), c.SnapshotNode(c.Shard(id)))
 		}
 		if err == nil {

@@ -30,22 +30,30 @@ func (w *recordWriter) pendingState(db int, it core.Item) {
 	}
 }
 
+func cutPending(field []byte) (db int64, key, state []byte, ok bool) {
+	if len(field) < pendingHeader {
+		return 0, nil, nil, false
+	}
+	rest, n := field[pendingHeader:], int64(binary.LittleEndian.Uint32(field[4:]))
+	if n > int64(len(rest)) {
+		return 0, nil, nil, false
+	}
+	return int64(binary.LittleEndian.Uint32(field)), rest[:n], rest[n:], true
+}
+
 // readPending keeps a field until the keys are in place. The value is complete without it, so a field that matches no key
 // is ignored.
 func (l *AuxLoader) readPending(field []byte) {
-	if len(field) < pendingHeader {
-		return
-	}
-	db, n := int64(binary.LittleEndian.Uint32(field)), int64(binary.LittleEndian.Uint32(field[4:]))
-	rest, store := field[pendingHeader:], l.server.Store
-	if db >= int64(store.Databases()) || n > int64(len(rest)) {
+	db, key, state, ok := cutPending(field)
+	store := l.server.Store
+	if !ok || db >= int64(store.Databases()) {
 		return
 	}
 	l.installs = append(l.installs, func(tx *core.Tx) {
-		k := store.Key(rest[:n])
+		k := store.Key(key)
 		if it := tx.Find(int(db), k); it.Ok() {
 			if t := l.table.Types.Of(it.Type()); t.SetPending != nil {
-				t.SetPending(tx.Patch(int(db), k, it), rest[n:])
+				t.SetPending(tx.Patch(int(db), k, it), state)
 			}
 		}
 	})
