@@ -108,7 +108,7 @@ func (s *importShard) copy(link *psync.Conn) error {
 	if err != nil {
 		return err
 	}
-	file := rdb.FileReader{From: t, Library: s.library, Sizes: func(db, keys, _ uint64) error {
+	file := rdb.FileReader{From: t, Sizes: func(db, keys, _ uint64) error {
 		s.total.Add(int64(keys))
 		return nil
 	}}
@@ -149,18 +149,6 @@ func (s *importShard) restore(rec *rdb.Record) error {
 	words := [][]byte{[]byte("RESTORE"), rec.Key, strconv.AppendInt(nil, rec.ExpireAt, 10), payload, []byte("REPLACE"), []byte("ABSTTL")}
 	s.keys.Add(1)
 	return s.send(importedChange{core.Slot(rec.Key), rec.DB, changelog.AppendCommand(nil, words), describeChange(words)})
-}
-
-// library loads a function library on the target nodes.
-func (s *importShard) library(source string) error {
-	for _, n := range s.c.nodes {
-		if n.primary && len(n.slots) > 0 {
-			if err := s.send(importedChange{slot: n.slots[0], command: changelog.AppendText(nil, "FUNCTION", "LOAD", "REPLACE", source), what: "FUNCTION LOAD"}); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }
 
 // send sends a command to the node that serves its slot.

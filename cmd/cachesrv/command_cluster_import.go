@@ -27,6 +27,9 @@ import (
 // importTimeout is the read timeout for a source node, which sends nothing until it has written its snapshot.
 const importTimeout = 10 * time.Minute
 
+// cutoverAttempts is how often writes are paused before work in progress on the old cluster counts as lost.
+const cutoverAttempts = 10
+
 // clusterImport is a running import, with one goroutine for each source primary.
 type clusterImport struct {
 	from, to        *clusterFlags
@@ -37,6 +40,7 @@ type clusterImport struct {
 	shards          []*importShard
 	pause           time.Duration
 	check           int
+	state           stateCopy
 
 	running sync.WaitGroup
 	failed  chan error // of a shard; one element
@@ -53,7 +57,9 @@ func clusterImportCommand() *cobra.Command {
 a different number of primaries. The old cluster keeps serving its clients during the import.
 
 All data is copied, then changes are replicated. When you press Enter, or immediately with --finish, writes to the old cluster are paused, the
-last changes are copied, and the two clusters are compared. Then switch your clients to the new cluster.`,
+last changes are copied, and the two clusters are compared. Then switch your clients to the new cluster.
+
+State such as functions, indexes and tags is copied too. What cannot be copied is named, and is an error unless you pass --allow-loss.`,
 		Example: `  cachesrv cluster import 10.0.0.1:6379 --addr=10.0.1.1:6379`,
 		Args:    oneAddress,
 	}
@@ -65,6 +71,8 @@ last changes are copied, and the two clusters are compared. Then switch your cli
 	flags.DurationVar(&i.pause, "pause", time.Minute, "how long writes to the old cluster are paused for the cutover")
 	flags.IntVar(&i.check, "check", 1000, "number of keys whose values are compared; all key names are compared")
 	finish := flags.Bool("finish", false, "cut over as soon as all data is copied")
+	flags.BoolVar(&i.state.allowLoss, "allow-loss", false, allowLossHelp)
+	i.state.existing, i.state.say = existingReplace, i.say
 	c.RunE = func(c *cobra.Command, args []string) error {
 		i.out = c.OutOrStdout()
 		i.from.secure = i.to.secure
@@ -98,6 +106,9 @@ var errImportStopped = errors.New("interrupted; the old cluster is unchanged, an
 
 func (i *clusterImport) run(ctx context.Context, from string, finish bool, in io.Reader) error {
 	if err := i.plan(from); err != nil {
+		return err
+	}
+	if err := i.withState(func() error { return i.state.begin(ctx) }); err != nil {
 		return err
 	}
 	defer i.running.Wait()
@@ -140,7 +151,12 @@ func (i *clusterImport) run(ctx context.Context, from string, finish bool, in io
 			return err
 		}
 	}
-	return i.cutOver(ctx)
+	for attempt := 1; ; attempt++ {
+		if err := i.cutOver(ctx, attempt < cutoverAttempts); !errors.Is(err, errImportBusy) {
+			return err
+		}
+		time.Sleep(changeDelay)
+	}
 }
 
 // plan fetches the slot owners of both clusters.
@@ -241,8 +257,8 @@ func (i *clusterImport) await(ctx context.Context, doing string, is func() bool)
 	return nil
 }
 
-// cutOver pauses writes on the source cluster, copies the remaining changes, and verifies the result.
-func (i *clusterImport) cutOver(ctx context.Context) error {
+// cutOver pauses writes on the source cluster, copies the remaining changes, and verifies the result. See finish for patient.
+func (i *clusterImport) cutOver(ctx context.Context, patient bool) error {
 	ends := make(map[*importShard]uint64, len(i.shards))
 	until := time.Now().Add(i.pause)
 	var old []*clusterLink
@@ -282,12 +298,16 @@ func (i *clusterImport) cutOver(ctx context.Context) error {
 		return goBack(err)
 	}
 	i.say("Writes to the old cluster are paused until %s. Comparing the two clusters.", until.Format(time.TimeOnly))
-	if err := i.compare(ctx, old); err != nil {
+	if err := i.withState(func() error { return i.finish(ctx, old, patient) }); err != nil {
 		return goBack(err)
 	}
 	if time.Now().After(until) {
 		return errors.New("the comparison outlasted the write pause, so there may be new writes: start again with a longer --pause or a smaller --check")
 	}
-	i.say("Both have the same data. Switch your clients to the new cluster now: writes to the old one after %s are not copied.", until.Format(time.TimeOnly))
+	same := "the same data"
+	if len(i.state.lost) > 0 {
+		same = "the same keys, but not the same state"
+	}
+	i.say("Both have %s. Switch your clients to the new cluster now: writes to the old one after %s are not copied.", same, until.Format(time.TimeOnly))
 	return nil
 }

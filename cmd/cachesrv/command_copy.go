@@ -41,7 +41,7 @@ type copyJob struct {
 	written    map[uint64]struct{} // with --existing=replace on a target that had keys: the only ones that may be deleted there
 	evictions  int64               // the target's counter at the start
 	batch      int                 // keys per round trip, adapted to the size of their values
-	libraries  map[string]string   // the code of the function libraries copied so far, by name
+	state      stateCopy
 	copied     int64
 	kept       int64
 	firstError error // the first key that the target has rejected
@@ -50,17 +50,18 @@ type copyJob struct {
 func copyCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "copy FROM TO",
-		Short: "Copy all keys and functions from one running Redis server or cluster to another, and compare the two",
-		Long: `Copy all databases, with their TTLs, and all functions from one running Redis server or cluster to another. The source is only
-read, with SCAN and DUMP, so this also works where replication is blocked, as on ElastiCache. Users, settings and cached scripts
-are not copied.
+		Short: "Copy all keys and their state from one running Redis server or cluster to another, and compare the two",
+		Long: `Copy all databases, with their TTLs, and all other state, such as functions, indexes and tags, from one running Redis server or
+cluster to another. Keys are read with SCAN and DUMP, so this also works where replication is blocked, as on ElastiCache. Users and
+settings are not copied.
 
 FROM and TO are host:port or redis://user:password@host:port (rediss:// for TLS); of a cluster, name any node. The passwords can
 also be given in CACHESRV_FROM_PASSWORD and CACHESRV_TO_PASSWORD.
 
 Keys that change during the copy are copied again if the source allows CLIENT TRACKING. With --follow that goes on until you press
-Enter: stop the writers, press Enter, and start them on the target. At the end every key is compared by value and TTL. The exit
-status is 0 only if nothing is missing or different.`,
+Enter: stop the writers, press Enter, and start them on the target. At the end every key is compared by value and TTL, and so is
+the state. The exit status is 0 only if nothing is missing or different. State that the source cannot show or the target cannot
+take is named, and is an error unless you pass --allow-loss.`,
 		Example: `  cachesrv copy old.example.com:6379 127.0.0.1:6379
   cachesrv copy --follow rediss://app@old.example.com:6379 127.0.0.1:6379`,
 		Args: func(_ *cobra.Command, args []string) error {
@@ -75,6 +76,7 @@ status is 0 only if nothing is missing or different.`,
 	flags := c.Flags()
 	flags.StringVar(&j.existing, "existing", existingRefuse, "if the target has keys: refuse to start, keep its values, or replace them")
 	follow := flags.Bool("follow", false, "keep copying changes until Enter is pressed")
+	flags.BoolVar(&j.state.allowLoss, "allow-loss", false, allowLossHelp)
 	secure.add(flags)
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		switch {
@@ -95,6 +97,7 @@ status is 0 only if nothing is missing or different.`,
 		defer stop()
 		context.AfterFunc(ctx, stop) // a second signal ends the command at once
 		j.out, j.reported = c.OutOrStdout(), time.Now()
+		j.state.from, j.state.to, j.state.existing, j.state.say = j.from, j.to, j.existing, j.say
 		return j.run(ctx, *follow, c.InOrStdin())
 	}
 	return c
@@ -126,7 +129,7 @@ func (j *copyJob) run(ctx context.Context, follow bool, in io.Reader) error {
 			j.say("Keys that change during the copy will not be copied again: %v", err)
 		}
 	}
-	if err := j.copyLibraries(); err != nil {
+	if err := j.state.begin(ctx); err != nil {
 		return err
 	}
 	if err := j.copyKeys(ctx); err != nil {
@@ -136,9 +139,6 @@ func (j *copyJob) run(ctx context.Context, follow bool, in io.Reader) error {
 		if err := j.follow(ctx, in); err != nil {
 			return err
 		}
-	}
-	if err := j.copyLibraries(); err != nil { // tracking does not report changes of functions
-		return err
 	}
 	return j.compare(ctx)
 }
@@ -225,31 +225,4 @@ func (j *copyJob) follow(ctx context.Context, in io.Reader) error {
 			return err
 		}
 	}
-}
-
-// copyLibraries loads the source's functions into every node of the target that lacks them.
-func (j *copyJob) copyLibraries() error {
-	libraries, err := readLibraries(j.from.nodes[0])
-	if err != nil || len(libraries) == 0 {
-		return err
-	}
-	for _, node := range j.to.nodes {
-		present, err := readLibraries(node)
-		if err != nil {
-			return err
-		}
-		for name, code := range libraries {
-			switch old, exists := present[name]; {
-			case old == code, exists && j.existing == existingKeep:
-				continue
-			case exists && j.existing == existingRefuse && j.libraries[name] != old:
-				return fmt.Errorf("the target has a different function library %q: choose --existing=keep or --existing=replace", name)
-			}
-			if _, err := node.do("FUNCTION", "LOAD", "REPLACE", code); err != nil {
-				return fmt.Errorf("function library %q: %w", name, err)
-			}
-		}
-	}
-	j.libraries = libraries
-	return nil
 }

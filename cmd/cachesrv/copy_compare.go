@@ -1,4 +1,4 @@
-// The comparison at the end of cachesrv copy: every key by value and TTL, and the functions.
+// The comparison at the end of cachesrv copy: every key by value, TTL and state, and then the definitions.
 
 package main
 
@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -19,6 +18,8 @@ const (
 	mostSuspects = 100_000
 	// settleRounds is how often changes are copied and differences checked again before the comparison fails.
 	settleRounds = 5
+	// idleLimit is how long the source's work in progress, such as pending events, is waited for.
+	idleLimit = 10 * time.Second
 )
 
 type copyKey struct {
@@ -39,6 +40,13 @@ type comparison struct {
 func (j *copyJob) compare(ctx context.Context) error {
 	c := &comparison{copyJob: j, suspects: map[copyKey]string{}}
 	defer c.modules.close()
+	for begun := time.Now(); time.Since(begun) < idleLimit && ctx.Err() == nil; time.Sleep(changeDelay) {
+		if busy, err := j.state.busy(ctx); err != nil {
+			return err
+		} else if !busy {
+			break
+		}
+	}
 	if _, err := j.catchUp(); err != nil {
 		return err
 	}
@@ -54,13 +62,22 @@ func (j *copyJob) compare(ctx context.Context) error {
 	case len(c.suspects) > 0:
 		return c.failure("")
 	}
-	if err := c.functions(); err != nil {
+	entries, err := j.state.readSource(ctx, true)
+	if err == nil {
+		err = j.state.finish(ctx, entries)
+	}
+	if err != nil {
 		return err
 	}
-	if j.existing == existingKeep {
-		j.say("The target has all %d keys and %d function libraries of the source. Values were not compared, since the target's own are kept.", c.keys, len(j.libraries))
-	} else {
-		j.say("Compared %d keys and %d function libraries: no differences.", c.keys, len(j.libraries))
+	j.state.report()
+	libraries := j.state.counts[functionsState]
+	switch {
+	case len(j.state.lost) > 0:
+		j.say("The target has all %d keys of the source, but not all of its state.", c.keys)
+	case j.existing == existingKeep:
+		j.say("The target has all %d keys and %d function libraries of the source. Values were not compared, since the target's own are kept.", c.keys, libraries)
+	default:
+		j.say("Compared %d keys and %d function libraries: no differences.", c.keys, libraries)
 	}
 	return nil
 }
@@ -72,7 +89,7 @@ func (c *comparison) allKeys(ctx context.Context) error {
 		return err
 	}
 	err = c.from.scan(ctx, source.databases(), func(db int, names []string) error {
-		if err := c.check(db, names); err != nil {
+		if err := c.firstCheck(db, names); err != nil {
 			return err
 		}
 		c.keys += int64(len(names))
@@ -113,31 +130,61 @@ func (c *comparison) checkSurplus(db int, names []string) error {
 	return err
 }
 
-// check compares keys and updates suspects.
-func (c *comparison) check(db int, names []string) error {
-	return c.inBatches(db, names, func(names []string, source []dumpedKey) error {
-		target, err := c.to.dump(db, names)
-		if err != nil {
-			return err
-		}
+// firstCheck is check for the pass over all keys. It copies keys again whose state differs, since tracking does not report a
+// change of the state alone.
+func (c *comparison) firstCheck(db int, names []string) error {
+	var stale []string
+	err := c.inBatches(db, names, func(names []string, source []dumpedKey) error {
+		err := c.checkBatch(db, names, source)
 		for i, name := range names {
-			if what, err := c.difference(source[i], target[i]); err != nil {
-				return err
-			} else if what != "" {
-				c.suspects[copyKey{db, name}] = what
-			} else {
-				delete(c.suspects, copyKey{db, name})
+			for _, e := range source[i].state {
+				c.state.count(e.State, 1)
+			}
+			if strings.HasPrefix(c.suspects[copyKey{db, name}], otherState) {
+				stale = append(stale, name)
 			}
 		}
-		if len(c.suspects) > mostSuspects {
-			return c.failure("at least ")
-		}
-		return nil
+		return err
 	})
+	if err == nil {
+		_, err = c.transfer(db, stale)
+	}
+	if err != nil {
+		return err
+	}
+	return c.check(db, stale)
 }
 
+// check compares keys and updates suspects.
+func (c *comparison) check(db int, names []string) error {
+	return c.inBatches(db, names, func(names []string, source []dumpedKey) error { return c.checkBatch(db, names, source) })
+}
+
+func (c *comparison) checkBatch(db int, names []string, source []dumpedKey) error {
+	target, err := c.to.dump(db, names)
+	if err != nil {
+		return err
+	}
+	for i, name := range names {
+		if what, err := c.difference(name, source[i], target[i]); err != nil {
+			return err
+		} else if what != "" {
+			c.suspects[copyKey{db, name}] = what
+		} else {
+			delete(c.suspects, copyKey{db, name})
+		}
+	}
+	if len(c.suspects) > mostSuspects {
+		return c.failure("at least ")
+	}
+	return nil
+}
+
+// otherState precedes the name of the state in which a key differs.
+const otherState = "has other "
+
 // difference describes how a key differs on the target, or returns "".
-func (c *comparison) difference(source, target dumpedKey) (string, error) {
+func (c *comparison) difference(name string, source, target dumpedKey) (string, error) {
 	expiring := func(k dumpedKey) bool { return !k.expires.IsZero() && time.Until(k.expires) < ttlSlack }
 	switch {
 	case source.payload == "" && (target.payload == "" || expiring(target) || !c.wasEmpty):
@@ -152,7 +199,11 @@ func (c *comparison) difference(source, target dumpedKey) (string, error) {
 		return "exists only on the target", nil
 	case source.expires.IsZero() != target.expires.IsZero() || source.expires.Sub(target.expires).Abs() > ttlSlack:
 		return "has another TTL", nil
-	case sameValue([]byte(source.payload), []byte(target.payload)):
+	}
+	if state := c.state.keyDifference(name, source.state, target.state); state != "" {
+		return otherState + state, nil
+	}
+	if sameValue([]byte(source.payload), []byte(target.payload)) {
 		return "", nil
 	}
 	if same, err := c.modules.same(source.payload, target.payload); same || err != nil {
@@ -195,24 +246,4 @@ func (c *comparison) failure(atLeast string) error {
 	slices.Sort(examples)
 	err := fmt.Errorf("the copy is incomplete: %s%d keys differ\n  %s", atLeast, len(c.suspects), strings.Join(examples, "\n  "))
 	return errors.Join(err, c.firstError)
-}
-
-// functions checks that every node of the target has the source's libraries.
-func (c *comparison) functions() error {
-	source, err := readLibraries(c.from.nodes[0])
-	if err != nil || len(source) == 0 {
-		return err
-	}
-	for _, node := range c.to.nodes {
-		target, err := readLibraries(node)
-		if err != nil {
-			return err
-		}
-		for _, name := range slices.Sorted(maps.Keys(source)) {
-			if code, exists := target[name]; !exists || code != source[name] && c.existing != existingKeep {
-				return fmt.Errorf("the copy is incomplete: the function library %q differs on %s", name, node.address)
-			}
-		}
-	}
-	return nil
 }

@@ -5,7 +5,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -29,6 +28,7 @@ type copyEndpoint struct {
 	nodes  []*clusterLink
 	owners []*clusterLink // by slot; nil for a single server
 	runIDs []string
+	states map[*clusterLink]*stateNode
 }
 
 // parseCopyAddress reads host:port or a URL. Its errors never repeat the text, which may contain a password.
@@ -92,6 +92,17 @@ func (e *copyEndpoint) connect() error {
 		}
 		e.runIDs = append(e.runIDs, id)
 		if _, err := l.do("DBSIZE"); err != nil { // waits while the server is loading: INFO would report too few keys
+			return err
+		}
+	}
+	return e.openStates()
+}
+
+// openStates finds out how each node shows its state.
+func (e *copyEndpoint) openStates() (err error) {
+	e.states = map[*clusterLink]*stateNode{}
+	for _, l := range e.nodes {
+		if e.states[l], err = openStateNode(l, e.flags); err != nil {
 			return err
 		}
 	}
@@ -230,11 +241,26 @@ func replyStrings(reply any) (list []string) {
 // exchange pipelines requests, whose second word is a key, to the nodes that own the keys. The replies are in the order of
 // the requests; an error reply is a resp.Refusal among them.
 func (e *copyEndpoint) exchange(db int, requests [][]string) ([]any, error) {
+	keys := make([]string, len(requests))
+	for i, words := range requests {
+		keys[i] = words[1]
+	}
+	return e.exchangeFor(db, keys, requests)
+}
+
+// owner returns the node that serves a key.
+func (e *copyEndpoint) owner(key string) *clusterLink {
+	if e.owners == nil {
+		return e.nodes[0]
+	}
+	return e.owners[core.Slot([]byte(key))]
+}
+
+// exchangeFor is exchange with the key of each request.
+func (e *copyEndpoint) exchangeFor(db int, keys []string, requests [][]string) ([]any, error) {
 	out, nodes := map[*clusterLink][]byte{}, make([]*clusterLink, len(requests))
 	for i, words := range requests {
-		if nodes[i] = e.nodes[0]; e.owners != nil {
-			nodes[i] = e.owners[core.Slot([]byte(words[1]))]
-		}
+		nodes[i] = e.owner(keys[i])
 		out[nodes[i]] = changelog.AppendText(out[nodes[i]], words...)
 	}
 	for l, batch := range out {
@@ -249,7 +275,7 @@ func (e *copyEndpoint) exchange(db int, requests [][]string) ([]any, error) {
 	for i, l := range nodes {
 		var err error
 		if replies[i], err = resp.ReadReply(l.in); err != nil {
-			return nil, fmt.Errorf("%s: %s %.100q: %w", l.address, requests[i][0], requests[i][1], err)
+			return nil, fmt.Errorf("%s: %s %.100q: %w", l.address, requests[i][0], keys[i], err)
 		}
 	}
 	return replies, nil
@@ -265,27 +291,4 @@ func (l *clusterLink) send(requests []byte) error {
 		return fmt.Errorf("%s: %w", l.address, err)
 	}
 	return nil
-}
-
-// readLibraries returns the code of a node's function libraries by name.
-func readLibraries(l *clusterLink) (map[string]string, error) {
-	reply, err := l.do("FUNCTION", "LIST", "WITHCODE")
-	if err != nil { // harmless if the server predates functions or has none
-		count, infoErr := infoField(l, "memory", "number_of_libraries")
-		if infoErr != nil || count != "" && count != "0" {
-			return nil, errors.Join(fmt.Errorf("cannot read the functions: %w", err), infoErr)
-		}
-		return nil, nil
-	}
-	libraries := map[string]string{}
-	list, _ := reply.([]any)
-	for _, entry := range list {
-		fields := map[string]string{}
-		for pairs, _ := entry.([]any); len(pairs) >= 2; pairs = pairs[2:] {
-			name, _ := pairs[0].(string)
-			fields[name], _ = pairs[1].(string)
-		}
-		libraries[fields["library_name"]] = fields["library_code"]
-	}
-	return libraries, nil
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cachesrv/cachesrv/engine/redis"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
@@ -24,6 +25,7 @@ const (
 type dumpedKey struct {
 	payload string    // "" if the key does not exist
 	expires time.Time // on our clock, so the clocks of the servers need not agree; zero: never
+	state   []redis.StateEntry
 }
 
 // dump reads keys.
@@ -42,6 +44,10 @@ func (e *copyEndpoint) dump(db int, names []string) ([]dumpedKey, error) {
 			return nil, fmt.Errorf("%s: %s %.100q: %w", e.flags.addr, requests[i][0], requests[i][1], refused)
 		}
 	}
+	states, err := e.keyStates(db, names)
+	if err != nil {
+		return nil, err
+	}
 	keys := make([]dumpedKey, len(names))
 	for i := range keys {
 		ttl, is := replies[2*i+1].(int64)
@@ -50,6 +56,7 @@ func (e *copyEndpoint) dump(db int, names []string) ([]dumpedKey, error) {
 		}
 		if ttl != -2 {
 			keys[i].payload, _ = replies[2*i].(string)
+			keys[i].state = states[i]
 		}
 		if ttl >= 0 { // in milliseconds throughout: a TTL can exceed the range of a Duration
 			keys[i].expires = time.UnixMilli(asked.UnixMilli() + ttl)
@@ -88,9 +95,11 @@ var copySeed = maphash.MakeSeed()
 func (j *copyJob) transfer(db int, names []string) (changed int, err error) {
 	err = j.inBatches(db, names, func(names []string, keys []dumpedKey) error {
 		var requests [][]string
+		var states [][]redis.StateEntry // of each request's key
+		var restored []redis.StateEntry
 		for i, name := range names {
 			if words := j.request(db, name, keys[i]); words != nil {
-				requests = append(requests, words)
+				requests, states = append(requests, words), append(states, keys[i].state)
 			}
 		}
 		replies, err := j.to.exchange(db, requests)
@@ -103,6 +112,7 @@ func (j *copyJob) transfer(db int, names []string) (changed int, err error) {
 			case reply == "OK":
 				j.copied++
 				changed++
+				restored = append(restored, states[i]...)
 			case reply == int64(1):
 				changed++
 			case !is:
@@ -119,7 +129,7 @@ func (j *copyJob) transfer(db int, names []string) (changed int, err error) {
 				}
 			}
 		}
-		return nil
+		return j.state.copyKeyStates(db, restored)
 	})
 	return changed, err
 }

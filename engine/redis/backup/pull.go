@@ -22,7 +22,8 @@ import (
 
 // Server is how a server is reached.
 type Server struct {
-	Network, Address string // tcp and host:port, or unix and a path
+	Network, Address string   // tcp and host:port, or unix and a path
+	Source           net.Addr // the local address; may be nil
 	TLS              *tls.Config
 	User, Password   string
 }
@@ -49,7 +50,7 @@ func Pull(ctx context.Context, s Server, w io.Writer, meter *Meter) (p Pulled, e
 			err = fmt.Errorf("%s: %w", s.Address, cause)
 		}
 	}()
-	conn, err := (&net.Dialer{Timeout: 10 * time.Second}).DialContext(watched, s.Network, s.Address)
+	conn, err := (&net.Dialer{Timeout: 10 * time.Second, LocalAddr: s.Source}).DialContext(watched, s.Network, s.Address)
 	if err != nil {
 		return p, err
 	}
