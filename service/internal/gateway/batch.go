@@ -43,6 +43,7 @@ type call struct {
 	repeatable  bool  // it changes nothing, so it can be sent again when its outcome is unknown
 	fromReplica bool
 	blocks      bool
+	needs       scriptProgress // it is held until its node has these scripts
 
 	kind Kind // kind and size are for the session's accounting
 	size int
@@ -174,6 +175,9 @@ func (c *Client) send(t *topology) {
 			continue
 		}
 		l, err := c.linkTo(n, mode, now)
+		if err == nil && k.needs.count > 0 && !n.state.Load().scripts.covers(k.needs) { // as when it was busy during the last probe
+			err = errUnavailable
+		}
 		if err != nil {
 			if k.ask, k.fromReplica = nil, false; rejected(err) {
 				k.reply = resp.AppendError(nil, err.Error())

@@ -122,6 +122,7 @@ func TestGrowth(t *testing.T) {
 		}
 	}
 	sha := c.do(`SCRIPT LOAD "return 'kept'"`).Str
+	c.talk(`EVAL "return 'sent'" 1 a => sent`)
 	c.talk(`FUNCTION LOAD "#!lua name=old\nredis.register_function('two', function() return 2 end)" => old`)
 	reader := wrap(t, cache.DialAt(t, cache.Settings.ReaderEndpoint))
 	reader.talk("STRLEN nothing => 0")
@@ -136,6 +137,9 @@ func TestGrowth(t *testing.T) {
 		t.Helper()
 		advance()
 		scan()
+		for _, key := range []string{"a", "b"} { // in both halves of the slots
+			c.talk("MULTI => OK\nEVALSHA " + digestOf("return 'sent'") + " 1 " + key + " => QUEUED\nEVALSHA " + sha + " 1 " + key + " => QUEUED\nEXEC => [sent kept]")
+		}
 	}
 	step()
 

@@ -104,7 +104,7 @@ func (c *Client) broadcast(args [][]byte) ([][]byte, error) {
 
 // RegisterScript makes EVALSHA of a script work on every node, including those that are added later.
 func (c *Client) RegisterScript(body string) (sha string) {
-	sha, _ = c.g.addScript(body) // only the Redis front end can fill the list
+	sha, _ = c.g.addScript(body, fromLoad) // only the Redis front end can fill the list
 	return sha
 }
 

@@ -28,11 +28,12 @@ type node struct {
 	state   atomic.Pointer[nodeState] // never nil
 	probing atomic.Bool
 
-	mu       sync.Mutex // guards the fields below, and is held during requests on control
-	control  *link      // the gateway's own connection
-	verified bool       // control is the connection of the last probe, so the process is the same
-	answered nodeState  // the result of the last successful probe
-	scripts  scriptProgress
+	mu        sync.Mutex // guards the fields below, and is held during requests on control
+	control   *link      // the gateway's own connection
+	verified  bool       // control is the connection of the last probe, so the process is the same
+	answered  nodeState  // the result of the last successful probe
+	scripts   scriptProgress
+	scriptsOf string // the run ID of the process that has scripts
 
 	linksMu sync.Mutex // guards links
 	links   map[*link]struct{}
@@ -49,6 +50,7 @@ type nodeState struct {
 	follows   string   // the address of its primary, if it is an in-sync replica
 	claims    [][2]int // the slot ranges that it serves as a primary
 	peers     []string // the primaries that it knows in cluster mode
+	scripts   scriptProgress
 }
 
 func newNode(g *Gateway, at Node) *node {
@@ -147,6 +149,9 @@ func (n *node) probe() {
 	}
 	if before.up && !state.up {
 		n.g.log.Info("a node is not available", "node", n.Address, "error", err)
+	}
+	if state.up && state.runID == n.scriptsOf {
+		state.scripts = n.scripts
 	}
 	n.state.Store(&state)
 }

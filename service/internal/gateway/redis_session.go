@@ -53,7 +53,8 @@ type redisSession struct {
 	// The current request.
 	route  redis.Route
 	size   int
-	behind int // the bytes of input that follow it
+	behind int            // the bytes of input that follow it
+	needs  scriptProgress // see call
 
 	created               time.Time
 	v3                    bool
@@ -64,6 +65,7 @@ type redisSession struct {
 	watch                 watch
 	subscriptions         subscriptions
 	tracking              tracking
+	scripts               sentScripts
 }
 
 func openRedis(c *Client) Session {
@@ -129,6 +131,9 @@ func (s *redisSession) request(args [][]byte) {
 	}
 	if err == nil && !s.v3 && s.subscriptions.any() {
 		err = allowedWhileSubscribed(s.route.Name)
+	}
+	if s.needs = (scriptProgress{}); err == nil {
+		err = s.prepareScript(args)
 	}
 	switch {
 	case err != nil:
@@ -271,7 +276,7 @@ func forward(s *redisSession, args [][]byte) error {
 
 func (s *redisSession) queue(args [][]byte) {
 	b, k := &s.c.batch, callOf(s.route)
-	k.size = s.size
+	k.size, k.needs = s.size, s.needs
 	b.add(changelog.AppendCommand(s.tracking.appendPrefix(b.requests, &k), args), k)
 }
 

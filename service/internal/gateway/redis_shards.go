@@ -114,7 +114,7 @@ func combineNumbers(lists []Reply, fold func(a, b int64) int64) []byte {
 func cmdSCRIPTLOAD(s *redisSession, args [][]byte) error {
 	reply, _ := s.roundTrip(call{replies: 1, repeatable: true}, changelog.AppendCommand(nil, args))
 	if errorOf(reply) == nil {
-		if _, err := s.c.g.addScript(string(args[2])); err != nil {
+		if _, err := s.c.g.addScript(string(args[2]), fromLoad); err != nil {
 			return err
 		}
 	}

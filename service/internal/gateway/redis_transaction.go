@@ -72,6 +72,9 @@ func (s *redisSession) inTransaction(args [][]byte) error {
 		t.requests, t.sizes = changelog.AppendCommand(t.requests, args), append(t.sizes, s.size)
 		t.call.slot, t.call.replies = max(t.call.slot, r.Slot), t.call.replies+1
 		t.call.kind, t.call.repeatable = max(t.call.kind, callOf(r).kind), t.call.repeatable && !r.Writes
+		if !t.call.needs.covers(s.needs) {
+			t.call.needs = s.needs
+		}
 	}
 	s.c.batch.addReply(replyQueued, call{})
 	return nil

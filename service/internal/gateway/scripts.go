@@ -11,66 +11,89 @@ import (
 	"sync"
 )
 
-const maxScriptBytes = 64 << 20
+// scriptOrigin says why a script is in the list. Each origin has its own limit.
+type scriptOrigin int
+
+const (
+	fromLoad scriptOrigin = iota // SCRIPT LOAD
+	fromEval                     // see redisSession.share
+)
+
+var maxScriptBytes = [...]int{fromLoad: 64 << 20, fromEval: 4 << 20}
 
 const errScriptsFull replyError = "OOM the loaded scripts exceed 64 MB; use EVAL, or remove them with SCRIPT FLUSH"
 
-// scriptList has the scripts of SCRIPT LOAD. Probes load them into the nodes.
+// scriptList has the scripts that all nodes get. Probes load them.
 type scriptList struct {
-	mu         sync.Mutex // guards the fields below
-	generation int        // the number of flushes
-	bodies     []string   // only appended to
-	index      map[string]loadedScript
-	bytes      int
+	mu         sync.RWMutex // guards the fields below
+	generation int          // the number of flushes
+	bodies     []string     // only appended to
+	positions  map[digest]int
+	bytes      [len(maxScriptBytes)]int
 }
 
-type loadedScript struct {
-	sha      string
-	position int
-}
+// scriptProgress stands for the first count scripts of a generation.
+type scriptProgress struct{ generation, count int }
 
-// scriptProgress says that the first count scripts of a generation have been loaded.
-type scriptProgress struct {
-	generation, count int
-	runID             string // of the process that has them
+// covers reports whether a node with p has the scripts of other, unless they have been flushed.
+func (p scriptProgress) covers(other scriptProgress) bool {
+	return other.count == 0 || p.generation > other.generation || p.generation == other.generation && p.count >= other.count
 }
 
 func (s *scriptList) progress() scriptProgress {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return scriptProgress{generation: s.generation, count: len(s.bodies)}
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return scriptProgress{s.generation, len(s.bodies)}
+}
+
+// find returns the progress with which a node has a script. The count is 0 if the script is not in the list.
+func (s *scriptList) find(d digest) scriptProgress {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	if position, known := s.positions[d]; known {
+		return scriptProgress{s.generation, position + 1}
+	}
+	return scriptProgress{generation: s.generation}
+}
+
+func (s *scriptList) hasRoom(size int, origin scriptOrigin) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.bytes[origin]+size <= maxScriptBytes[origin]
 }
 
 // addScript returns once all available nodes have a script.
-func (g *Gateway) addScript(body string) (sha string, err error) {
-	s := &g.scripts
+func (g *Gateway) addScript(body string, origin scriptOrigin) (sha string, err error) {
+	s, d := &g.scripts, digest(sha1.Sum([]byte(body)))
+	sha = hex.EncodeToString(d[:])
 	s.mu.Lock()
-	script, known := s.index[body]
+	position, known := s.positions[d]
 	if !known {
-		sum := sha1.Sum([]byte(body))
-		script = loadedScript{hex.EncodeToString(sum[:]), len(s.bodies)}
-		if s.bytes+len(body) > maxScriptBytes {
+		if s.bytes[origin]+len(body) > maxScriptBytes[origin] {
 			s.mu.Unlock()
-			return script.sha, errScriptsFull
+			return sha, errScriptsFull
 		}
-		if s.index == nil {
-			s.index = map[string]loadedScript{}
+		if s.positions == nil {
+			s.positions = map[digest]int{}
 		}
-		s.index[body], s.bodies, s.bytes = script, append(s.bodies, body), s.bytes+len(body)
+		position = len(s.bodies)
+		s.positions[d], s.bodies = position, append(s.bodies, body)
+		s.bytes[origin] += len(body)
 	}
-	generation := s.generation
+	needs := scriptProgress{s.generation, position + 1}
 	s.mu.Unlock()
-	if loaded := g.topology.Load().scripts; loaded.generation != generation || loaded.count <= script.position {
+	if !g.topology.Load().scripts.covers(needs) {
 		g.refresh()
 	}
-	return script.sha, nil
+	return sha, nil
 }
 
 func (g *Gateway) flushScripts() {
 	s := &g.scripts
 	s.mu.Lock()
 	s.generation++
-	s.bodies, s.index, s.bytes = nil, nil, 0
+	s.bodies, s.positions = nil, nil
+	clear(s.bytes[:])
 	s.mu.Unlock()
 	g.refresh()
 }
@@ -78,20 +101,23 @@ func (g *Gateway) flushScripts() {
 // loadScripts brings the node's scripts up to date. n.mu is held.
 func (n *node) loadScripts(runID string) error {
 	s := &n.g.scripts
-	s.mu.Lock()
+	s.mu.RLock()
 	generation, bodies := s.generation, s.bodies
-	s.mu.Unlock()
-	if n.scripts.runID == runID && n.scripts.generation != generation {
+	s.mu.RUnlock()
+	if n.scriptsOf == runID && n.scripts.generation != generation {
 		if _, err := n.doLocked("SCRIPT", "FLUSH"); err != nil {
 			return err
 		}
 	}
-	if n.scripts.runID != runID || n.scripts.generation != generation {
-		n.scripts = scriptProgress{generation: generation, runID: runID}
+	if n.scriptsOf != runID || n.scripts.generation != generation {
+		n.scripts, n.scriptsOf = scriptProgress{generation: generation}, runID
 	}
 	for ; n.scripts.count < len(bodies); n.scripts.count++ {
-		// A script that this node cannot compile must not take the node out of service.
-		if _, err := n.doLocked("SCRIPT", "LOAD", bodies[n.scripts.count]); err != nil && !hasCode(err, "ERR", "OOM") {
+		// A script that this node cannot take must not take the node out of service.
+		switch _, err := n.doLocked("SCRIPT", "LOAD", bodies[n.scripts.count]); {
+		case hasCode(err, "OOM"):
+			return nil // the next probe tries again
+		case err != nil && !hasCode(err, "ERR"):
 			return err
 		}
 	}

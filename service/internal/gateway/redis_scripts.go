@@ -1,0 +1,148 @@
+//go:build linux
+
+// The scripts that a connection has sent with EVAL.
+//
+// Clients such as ioredis send a script's body once per connection, and only its digest afterwards. The node that ran
+// the EVAL is not the one that runs every later EVALSHA, and NOSCRIPT within a transaction does not stop the other
+// commands. So the session keeps the body, and sends EVAL in place of EVALSHA. That gives the client no permission that
+// it lacks. A script that is used often is loaded into all nodes instead, like one of SCRIPT LOAD.
+
+package gateway
+
+import (
+	"container/list"
+	"crypto/sha1"
+	"encoding/hex"
+	"unique"
+	"unsafe"
+
+	"github.com/cachesrv/cachesrv/engine/changelog"
+)
+
+const (
+	// A connection keeps its most recently used scripts within both limits, and always the last one.
+	maxSentScripts = 1000
+	maxSentBytes   = 16 << 20
+	// shareAfter is how many bytes of a script are sent in place of its digest before it is loaded into all nodes.
+	shareAfter = 256 << 10
+)
+
+const errScriptEvicted replyError = "NOSCRIPT No matching script. Please use EVAL."
+
+type digest [sha1.Size]byte
+
+// parseDigest decodes the argument of EVALSHA.
+func parseDigest(text []byte) (d digest, ok bool) {
+	if len(text) != hex.EncodedLen(len(d)) {
+		return d, false
+	}
+	_, err := hex.Decode(d[:], text)
+	return d, err == nil
+}
+
+// sentScripts belongs to one session.
+type sentScripts struct {
+	generation int // of the gateway's scriptList; SCRIPT FLUSH on any connection starts another
+	byDigest   map[digest]*list.Element
+	byBody     map[string]*list.Element // saves computing the digest of each EVAL
+	order      list.List                // of *sentScript, most recently used first
+	bytes      int
+	evicted    bool // the limits have removed a script
+}
+
+type sentScript struct {
+	digest  digest
+	body    unique.Handle[string] // one copy for all connections
+	inlined int                   // the bytes that have been sent in place of the digest
+}
+
+// expire removes the scripts from before the last SCRIPT FLUSH.
+func (s *sentScripts) expire(generation int) {
+	if s.generation != generation {
+		*s = sentScripts{generation: generation}
+	}
+}
+
+// add copies body if it is new.
+func (s *sentScripts) add(body []byte) {
+	if e := s.byBody[string(body)]; e != nil {
+		s.order.MoveToFront(e)
+		return
+	}
+	script := &sentScript{digest: sha1.Sum(body)}
+	if s.byDigest[script.digest] != nil { // a collision: the digest keeps its first meaning, as on a node
+		return
+	}
+	if s.byDigest == nil {
+		s.byDigest, s.byBody = map[digest]*list.Element{}, map[string]*list.Element{}
+	}
+	script.body = unique.Make(string(body))
+	e := s.order.PushFront(script)
+	s.byDigest[script.digest], s.byBody[script.body.Value()], s.bytes = e, e, s.bytes+len(body)
+	for s.order.Len() > maxSentScripts || s.bytes > maxSentBytes && s.order.Len() > 1 {
+		old := s.order.Remove(s.order.Back()).(*sentScript)
+		delete(s.byDigest, old.digest)
+		delete(s.byBody, old.body.Value())
+		s.bytes, s.evicted = s.bytes-len(old.body.Value()), true
+	}
+}
+
+func (s *sentScripts) find(d digest) *sentScript {
+	e := s.byDigest[d]
+	if e == nil {
+		return nil
+	}
+	s.order.MoveToFront(e)
+	return e.Value.(*sentScript)
+}
+
+// prepareScript records the script of an EVAL, and makes sure that an EVALSHA finds its script on any node. It may
+// replace elements of args, and sets s.needs.
+func (s *redisSession) prepareScript(args [][]byte) error {
+	switch s.route.Name {
+	case "eval", "eval_ro":
+		s.scripts.expire(s.c.g.scripts.progress().generation)
+		s.scripts.add(args[1])
+	case "evalsha":
+		return s.resolveDigest(args, "EVAL")
+	case "evalsha_ro":
+		return s.resolveDigest(args, "EVAL_RO")
+	}
+	return nil
+}
+
+// resolveDigest handles EVALSHA. withBody is the command that replaces it.
+func (s *redisSession) resolveDigest(args [][]byte, withBody string) error {
+	d, ok := parseDigest(args[1])
+	if !ok {
+		return nil
+	}
+	s.needs = s.c.g.scripts.find(d)
+	s.scripts.expire(s.needs.generation)
+	script := s.scripts.find(d)
+	switch {
+	case s.needs.count > 0:
+	case script != nil:
+		body := script.body.Value()
+		args[0], args[1] = []byte(withBody), unsafe.Slice(unsafe.StringData(body), len(body)) // only read
+		before := script.inlined
+		if script.inlined += len(body); before < shareAfter && script.inlined >= shareAfter {
+			s.share(body)
+		}
+	case s.multi != nil && s.scripts.evicted: // the client may rely on the script, so no part of the transaction runs
+		return errScriptEvicted
+	}
+	return nil
+}
+
+// share loads a script into all nodes, if there is room and the client's user may do so. Otherwise its body continues to
+// be sent.
+func (s *redisSession) share(body string) {
+	if !s.c.g.scripts.hasRoom(len(body), fromEval) {
+		return
+	}
+	reply, _ := s.roundTrip(call{slot: s.route.Slot, replies: 1, repeatable: true}, changelog.AppendText(nil, "SCRIPT", "LOAD", body))
+	if errorOf(reply) == nil {
+		_, _ = s.c.g.addScript(body, fromEval) // another client may have taken the room
+	}
+}
