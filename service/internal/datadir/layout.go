@@ -41,6 +41,7 @@ const (
 	SettingsFile = "settings.yaml"
 	UsersFile    = "users.acl"
 	GrantsFile   = UsersFile + ".iam" // the engine loads it with the users
+	BehindFile   = "behind.json"      // see machine.Behind
 )
 
 const DumpFile = "dump.rdb"

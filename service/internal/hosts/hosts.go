@@ -25,7 +25,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/cachesrv/cachesrv/config/replacing"
-	"github.com/cachesrv/cachesrv/engine"
 	quorum "github.com/cachesrv/cachesrv/engine/group/member"
 	"github.com/cachesrv/cachesrv/service/internal/ca"
 	"github.com/cachesrv/cachesrv/service/internal/datadir"
@@ -80,6 +79,14 @@ type Hosts struct {
 	leadDone   chan struct{}   // closed when lead has returned
 	all        sync.WaitGroup
 
+	// The goroutines that undo the last stop. They end before the next one begins.
+	recovery     sync.WaitGroup
+	endRecovery  context.CancelFunc
+	markedBehind chan struct{} // another host has written the note of a local replica
+
+	leaseMu   sync.Mutex // guards leaseEnds, and is held while the lease file is written
+	leaseEnds bool       // see expireLease
+
 	journals sync.Mutex // held for a whole term as the leader; the mirror only tries to lock it
 
 	mu      sync.Mutex // guards the fields below
@@ -120,7 +127,7 @@ func Open(o state.Options, at HostOptions, serve OpenLeader) (h *Hosts, err erro
 	}()
 	h = &Hosts{o: o, at: at, regions: regions, openLeader: serve, log: o.Log, lock: lock, opened: make(chan struct{}), local: machine.NewLocal(o.Dir, o.Program, o.Log), logChanged: make(chan struct{}, 1), leased: make(chan struct{}), leadDone: make(chan struct{})}
 	h.ctx, h.stop = context.WithCancel(context.Background())
-	h.quit = h.ctx.Done()
+	h.quit, h.markedBehind = h.ctx.Done(), make(chan struct{}, 1)
 	h.agent = newAgent(h.local)
 	h.rpc, h.api = h.transport(streamRPC), h.transport(streamAPI)
 	h.proxy = proxy.New(h.local, h.log, proxyHost{h})
@@ -166,22 +173,19 @@ func Open(o state.Options, at HostOptions, serve OpenLeader) (h *Hosts, err erro
 	h.start("secret", h.watchSecret)
 	h.start("proxy", h.followLog)
 	h.start("copies", h.mirror)
+	h.startRecovery()
 	return h, nil
 }
 
 const requestTime = 10 * time.Second
 
 // start runs f in a goroutine, which must return after Close.
-func (h *Hosts) start(name string, f func()) {
-	h.all.Add(1)
-	engine.Go(name, h.log, func() {
-		defer h.all.Done()
-		f()
-	})
-}
+func (h *Hosts) start(name string, f func()) { spawn(&h.all, name, h.log, f) }
 
-// Close leaves the service to the other hosts. The nodes keep running.
+// Close leaves the service to the other hosts. The nodes keep running, but acknowledge no write that a failover would lose.
 func (h *Hosts) Close() {
+	release := h.fenceForStop()
+	defer release()
 	h.zone.Close()
 	h.stop()
 	<-h.leadDone
@@ -312,7 +316,7 @@ func (h *Hosts) endTerm() {
 
 func (h *Hosts) describe() records.Host {
 	return records.Host{Address: h.at.Address, Zone: h.at.Zone, Memory: h.o.Memory, Dir: h.o.Dir, Grants: h.local.Access.Current().Summary,
-		Advertise: h.o.Advertise, Domain: h.o.Domain, IssueCertificate: h.o.IssueCertificate, PeerAddress: h.peerAddress(), Serverless: true}
+		Advertise: h.o.Advertise, Domain: h.o.Domain, IssueCertificate: h.o.IssueCertificate, PeerAddress: h.peerAddress(), Serverless: true, Identities: true}
 }
 
 // upToDate reports whether this host is in contact with the Raft leader.

@@ -42,12 +42,12 @@ func (h *Hosts) renew(newID bool) {
 		h.local.Access.Refresh()
 		self, requested := heartbeat{h.member.ID(), h.describe()}, lease.Now()
 		primaries, err := h.requestLease(&self)
-		if err == nil && (newID || lease.Read(h.leasePath()) == 0) {
+		if err == nil && (newID || lease.Read(h.leasePath()) == 0) && !h.leaseEnding() {
 			err = h.fenceDeposed(primaries)
 			newID = newID && err != nil
 		}
 		if err == nil {
-			err = lease.Write(h.leasePath(), requested+hostLease)
+			err = h.writeLease(requested + hostLease)
 		}
 		if is := err == nil; is != was {
 			was = is
@@ -64,6 +64,21 @@ func (h *Hosts) renew(newID bool) {
 			return
 		}
 	}
+}
+
+func (h *Hosts) leaseEnding() bool {
+	h.leaseMu.Lock()
+	defer h.leaseMu.Unlock()
+	return h.leaseEnds
+}
+
+func (h *Hosts) writeLease(until time.Duration) error {
+	h.leaseMu.Lock()
+	defer h.leaseMu.Unlock()
+	if h.leaseEnds {
+		return nil
+	}
+	return lease.Write(h.leasePath(), until)
 }
 
 // fenceDeposed fences the local servers that are not listed as primaries. Replicas may have been promoted while the
@@ -96,16 +111,8 @@ func (h *Hosts) fenceDeposed(primaries []string) error {
 // fence makes a primary a replica of its own address. Unlike killing it, that keeps its unsaved writes, which it can
 // save before its next full sync.
 func (h *Hosts) fence(node string) error {
-	for _, table := range []string{records.TableGroups, records.TableClusters, records.TableServerless} {
-		for _, text := range h.state().Rows[table] {
-			c := &records.Cache{}
-			if json.Unmarshal(text, c) != nil {
-				continue
-			}
-			if _, n := c.Find(node); n != nil {
-				return machine.FenceNode(h.local, c, n)
-			}
-		}
+	if c, n := findNode(h.caches(), node); n != nil {
+		return machine.FenceNode(h.local, c, n)
 	}
 	return errors.New("the node belongs to no cache")
 }
@@ -163,7 +170,15 @@ func (h *Hosts) grant(of *heartbeat) ([]string, error) {
 // agentRoutes returns the RPC handlers for other hosts.
 func (h *Hosts) agentRoutes() http.Handler {
 	m := http.NewServeMux()
-	m.Handle("/", h.agent.routes())
+	agent := h.agent.routes()
+	m.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
+		if agent.ServeHTTP(w, r); r.Method == http.MethodPut && filepath.Base(r.URL.Path) == datadir.BehindFile {
+			select {
+			case h.markedBehind <- struct{}{}:
+			default:
+			}
+		}
+	})
 	m.HandleFunc("POST /renew", func(w http.ResponseWriter, r *http.Request) {
 		of := &heartbeat{}
 		err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 1<<16)).Decode(of)

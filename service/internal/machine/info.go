@@ -41,6 +41,7 @@ type Info struct {
 	Voters      int64 // cluster mode: the number of Raft voters; 0 from an earlier release
 	HasQuorum   bool  // cluster mode: its view of the cluster is current
 	Fenceable   bool  // Memcached: it supports lease-file
+	Identities  bool  // it supports replication-identity
 	Offset      int64
 	Loads       int64 // how often it has loaded its settings; 0 from an earlier release
 
@@ -52,6 +53,7 @@ type Info struct {
 	PrevOffset int64
 
 	Global GlobalInfo
+	Health Health
 }
 
 // GlobalInfo is a server's part in a global datastore.
@@ -85,6 +87,7 @@ func ParseInfo(info string) Info {
 	s := Info{Cluster: lines["redis_mode"] == "cluster", Loading: lines["loading"] == "1", Replica: lines["role"] == "slave", Offset: number("master_repl_offset"), Candidates: number("group_heirs"), Voters: number("group_voters"), HasQuorum: lines["group_in_touch"] == "1", Writable: lines["group_takes_writes"] == "1", Loads: number("config_loads")}
 	s.FailingOver = lines["master_failover_state"] != "no-failover" && lines["master_failover_state"] != ""
 	s.GroupStatus, s.GroupReason = lines["group_status"], lines["group_status_reason"]
+	s.Health, s.Identities = parseHealth(lines), lines["health_conditions"] != "" // both came with the same release
 	s.Fenceable = lines["lease_supported"] == "1"
 	s.ReplID, s.PrevReplID, s.PrevOffset = lines["master_replid"], lines["master_replid2"], number("second_repl_offset")-1
 	s.Global = GlobalInfo{Role: lines["global_role"], Epoch: uint64(number("global_epoch")), Upstream: lines["global_upstream"], LinkUp: lines["global_link_status"] == "up",
@@ -95,7 +98,7 @@ func ParseInfo(info string) Info {
 		s.Writable = s.HasQuorum // it leads its shard as a writable primary would
 	}
 	if s.Replica {
-		s.Unfit = lines["slave_priority"] == "0"
+		s.Unfit = lines["slave_priority"] == "0" || s.Health.Election == ElectNever
 		s.Primary = net.JoinHostPort(lines["master_host"], lines["master_port"])
 		s.FullSync = lines["master_sync_in_progress"] == "1"
 		s.InSync = lines["master_link_status"] == "up" && !s.FullSync && !s.Unfit

@@ -185,6 +185,9 @@ type NodeStatus struct {
 	// Staleness is the age of the data of a replica that is no longer in sync, or "" if it has none.
 	Staleness     string `json:"Copy,omitempty"`
 	PendingReboot bool   `json:"Behind,omitempty"` // a changed parameter takes effect at its next start
+
+	Conditions []string `json:",omitempty"` // as its server has last reported them
+	Fenced     bool     `json:",omitempty"` // its lease may have been taken away, because it could not serve as the primary
 }
 
 // CopyAs returns the record of a new cache with the same spec and topology, and without operations in progress.

@@ -59,10 +59,18 @@ func (c *Cache) ClientEndpoints() (list []ClientEndpoint) {
 	return list
 }
 
-// Readers returns the nodes behind the reader endpoint: the in-sync replicas, or else the primary.
+// ConditionIndexing is the condition of a node that is rebuilding its search indexes.
+const ConditionIndexing = "indexing"
+
+// ServesReads reports whether a replica is in sync, and can answer queries.
+func (n *Node) ServesReads() bool {
+	return n.Synced && !slices.Contains(n.Conditions, ConditionIndexing)
+}
+
+// Readers returns the nodes behind the reader endpoint: the replicas that serve reads, or else the primary.
 func (sh *Shard) Readers() (list []*Node) {
 	for _, n := range sh.Nodes {
-		if n.ID != sh.Primary && n.Synced {
+		if n.ID != sh.Primary && n.ServesReads() {
 			list = append(list, n)
 		}
 	}

@@ -72,6 +72,10 @@ type Host struct {
 	PeerAddress string `json:",omitempty"` // where paired regions reach it
 
 	Serverless bool `json:",omitempty"` // its release knows serverless caches
+	Identities bool `json:",omitempty"` // and the setting replication-identity
+
+	// Drained means that it is to have no primaries and no new nodes. The operator sets it; heartbeats do not carry it.
+	Drained bool `json:",omitempty"`
 }
 
 var zoneName = regexp.MustCompile(`^[a-z]{2,4}(-[a-z]+){1,3}-[0-9]{1,2}(-[a-z0-9]+){0,4}[a-z]$`)

@@ -61,12 +61,16 @@ func (s *State) registerSelf() error {
 
 // RecordHost stores the description of a host if it has changed.
 func (s *State) RecordHost(id string, what records.Host) (err error) {
-	if old := s.Hosts().Rows[id]; old != nil && *old == what {
-		return nil
+	if old := s.Hosts().Rows[id]; old != nil {
+		if what.Drained = old.Drained; *old == what {
+			return nil
+		}
 	}
 	s = s.Begin()
 	defer s.End(&err)
 	old := *cmp.Or(s.Hosts().Rows[id], &records.Host{})
+	// By address, because a host that has lost its Raft log rejoins under a new ID.
+	what.Drained = old.Drained || slices.ContainsFunc(s.Hosts().All(), func(h *records.Host) bool { return h.Drained && h.Address == what.Address })
 	if err := s.Hosts().Put(id, &what); err != nil {
 		return err
 	}
@@ -93,6 +97,15 @@ func (s *State) MachineOf(host string) machine.Machine {
 func (s *State) HostLost(host string) bool {
 	return s.Fleet != nil && host != "" && s.Fleet.Lost(host)
 }
+
+// HostDrained reports whether the operator has drained a host.
+func (s *State) HostDrained(host string) bool {
+	h := s.Hosts().Rows[host]
+	return h != nil && h.Drained
+}
+
+// HostTakesNodes reports whether new nodes may be placed on a host.
+func (s *State) HostTakesNodes(host string) bool { return !s.HostLost(host) && !s.HostDrained(host) }
 
 // HostLate reports whether a host has missed heartbeats.
 func (s *State) HostLate(host string) bool {

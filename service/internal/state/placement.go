@@ -108,7 +108,7 @@ func (s *State) HostFor(c *records.Cache, sh *records.Shard, zone string, used m
 	}
 	for id, h := range s.Hosts().Rows {
 		taken := s.MultiHost() && slices.ContainsFunc(sh.Nodes, func(n *records.Node) bool { return n.Host == id })
-		if taken || s.HostLost(id) || c.Serverless != nil && !h.Serverless || h.Memory != 0 && used[id]+c.MemoryOf(sh) > h.Memory {
+		if taken || !s.HostTakesNodes(id) || c.Serverless != nil && !h.Serverless || h.Memory != 0 && used[id]+c.MemoryOf(sh) > h.Memory {
 			continue
 		}
 		if best == "" || order(id, best) < 0 {
@@ -123,7 +123,7 @@ func (s *State) HostFor(c *records.Cache, sh *records.Shard, zone string, used m
 func (s *State) HostForGateway(c *records.Cache, used map[string]int64) (best string) {
 	for _, id := range slices.Sorted(maps.Keys(s.Hosts().Rows)) {
 		switch h := s.Hosts().Rows[id]; {
-		case s.HostLost(id), !h.Serverless, h.Memory != 0 && used[id]+records.GatewayMemory > h.Memory:
+		case !s.HostTakesNodes(id), !h.Serverless, h.Memory != 0 && used[id]+records.GatewayMemory > h.Memory:
 		case id == c.FallbackNode().Host:
 			return id
 		case best == "" || used[id] < used[best]:
@@ -140,6 +140,8 @@ func (s *State) hostList(used map[string]int64) string {
 		state := Gib(max(0, h.Memory-used[id])) + " free"
 		if s.HostLost(id) {
 			state = "silent"
+		} else if h.Drained {
+			state = "drained"
 		}
 		list = append(list, h.Address+" in "+h.Zone+" ("+state+")")
 	}
