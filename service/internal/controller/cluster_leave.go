@@ -17,9 +17,9 @@ import (
 // leave removes a node from the cluster. known is the flag that names another node. A primary whose shard remains fails
 // over first.
 func (ctl *controller) leave(c *records.Cache, sh *records.Shard, n *records.Node, known string) {
-	if candidates := sh.Staying(); n.ID == sh.Primary && len(candidates) > 0 {
-		if at := slices.IndexFunc(candidates, func(n *records.Node) bool { return ctl.members[n.ID].info.InSync }); at >= 0 {
-			ctl.failOverTo(sh, candidates[at].ID)
+	if n.ID == sh.Primary && len(sh.Staying()) > 0 {
+		if to := ctl.handoverTarget(sh); to != nil {
+			ctl.failOverTo(sh, to.ID)
 		}
 		return
 	}

@@ -209,6 +209,9 @@ func (ctl *controller) converge(c *records.Cache) (settled bool) {
 	if c.Fresh && !ctl.readyToStart(c) || (c.Fresh || c.Formed) && ctl.replaceLost(c) {
 		return false
 	}
+	if ctl.recordConditions(c) {
+		return false
+	}
 	if c.Rewrite {
 		return ctl.rewrite(c)
 	}
@@ -245,7 +248,7 @@ func (ctl *controller) converge(c *records.Cache) (settled bool) {
 	}
 	if settled && (c.Status == records.StatusCreating || c.Status == records.StatusModifying || c.Status == records.StatusFailed) {
 		ctl.finish(c)
-	} else if settled {
+	} else if settled && !ctl.evacuate(c) {
 		ctl.upgrade(c)
 	}
 	return settled

@@ -191,7 +191,7 @@ func (ctl *controller) reshape(c *records.Cache, safe bool) (done bool) {
 	if c.Unbalanced {
 		if c.Membership.Secondary() {
 			ctl.followSlots(c)
-		} else if safe && ctl.secondariesReady(c) {
+		} else if safe && ctl.newShardsReplicated(c) && ctl.secondariesReady(c) {
 			ctl.rebalance(c, known)
 		}
 		return false
@@ -201,6 +201,20 @@ func (ctl *controller) reshape(c *records.Cache, safe bool) (done bool) {
 		return false
 	}
 	return true
+}
+
+// awaitsSlots reports whether a shard is about to get its first slots.
+func awaitsSlots(c *records.Cache, sh *records.Shard) bool {
+	return c.Unbalanced && sh.Slots == "" && len(sh.Staying()) > 0
+}
+
+// newShardsReplicated reports whether each new shard that is to have replicas has one in sync. Otherwise keys would move
+// from two copies to one.
+func (ctl *controller) newShardsReplicated(c *records.Cache) bool {
+	return !slices.ContainsFunc(c.Shards, func(sh *records.Shard) bool {
+		return awaitsSlots(c, sh) && len(sh.Staying()) > 1 &&
+			!slices.ContainsFunc(sh.Staying(), func(n *records.Node) bool { return n.Joined && ctl.members[n.ID].info.InSync })
+	})
 }
 
 // rebalance spreads the slots evenly over the remaining shards. Leaving shards keep their replicas until they have no

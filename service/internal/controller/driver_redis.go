@@ -32,7 +32,7 @@ func (redisDriver) route(ctl *controller, c *records.Cache, sh *records.Shard, t
 	}
 	for _, n := range sh.Nodes {
 		to.add(c, c.Configuration, ctl.members[n.ID])
-		if n.ID != sh.Primary && n.Synced {
+		if n.ID != sh.Primary && n.ServesReads() {
 			to.add(c, sh.Reader, ctl.members[n.ID])
 		}
 	}

@@ -43,7 +43,7 @@ func (replicationDriver) switchover(ctl *controller, c *records.Cache, sh *recor
 func (replicationDriver) successor(ctl *controller, c *records.Cache, sh *records.Shard, primary *member) *member {
 	for _, n := range sh.Nodes {
 		m := ctl.members[n.ID]
-		if m == primary || m.process == nil || primary.info.Primary != c.HostPort(n.Address) {
+		if m == primary || m.process == nil || n.Fenced || primary.info.Primary != c.HostPort(n.Address) {
 			continue
 		}
 		if m.info.Replica { // nodes are polled concurrently, so it may have replied just before it took over

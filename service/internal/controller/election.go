@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cachesrv/cachesrv/service/internal/machine"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
 
@@ -82,7 +83,7 @@ func (ctl *controller) replacePrimary(c *records.Cache, sh *records.Shard, prima
 		ctl.start(c, sh, sh.Node(sh.Primary))
 		return
 	}
-	if primary.hostLost && ctl.startReplicas(c, sh) {
+	if primary.hostLost && (ctl.startReplicas(c, sh) || ctl.demoteBehind(c, sh)) {
 		return
 	}
 	switch candidate := ctl.candidate(c, sh); {
@@ -135,25 +136,75 @@ func (ctl *controller) requiredRank(c *records.Cache, primary *member) records.R
 	return records.RankInSync
 }
 
-// candidate returns the replica to promote, or nil if the primary should be restarted. It has the highest offset within
-// the highest rank. A tie goes to a node that is already a primary, since a switchover may have completed before the
-// exit.
-func (ctl *controller) candidate(c *records.Cache, sh *records.Shard) (best *member) {
+// contender is a replica in an election.
+type contender struct {
+	*member
+	rank records.Rank
+}
+
+// candidate returns the replica to promote, or nil if the primary should be restarted. An unhealthy replica wins only
+// if it has more data than every healthy one, and none of those is in sync.
+func (ctl *controller) candidate(c *records.Cache, sh *records.Shard) *member {
 	primary := ctl.members[sh.Primary]
-	top := ctl.requiredRank(c, primary)
+	required := ctl.requiredRank(c, primary)
+	var healthy, unhealthy contender
 	for _, n := range sh.Nodes {
-		m, r := ctl.members[n.ID], n.Rank()
-		if primary.hostLost && r > records.RankEmpty && c.Switchover != nil && c.Switchover.Node == n.ID {
-			r = records.RankRequested
+		one := contender{ctl.members[n.ID], n.Rank()}
+		if primary.hostLost && one.rank > records.RankEmpty && c.Switchover != nil && c.Switchover.Node == n.ID {
+			one.rank = records.RankRequested
 		}
-		if n.ID == sh.Primary || r < top || !m.eligible() {
+		if n.ID == sh.Primary || one.rank < required || !one.eligible() {
 			continue
 		}
-		if best == nil || r > top || m.info.Offset > best.info.Offset || m.info.Offset == best.info.Offset && best.info.Replica && !m.info.Replica {
-			best, top = m, r
+		best := &healthy
+		if one.info.Health.Election == machine.ElectLast && one.rank != records.RankRequested {
+			best = &unhealthy
+		}
+		if ctl.beats(one, *best) {
+			*best = one
 		}
 	}
-	return best
+	if unhealthy.member != nil && (healthy.member == nil ||
+		healthy.rank < records.RankInSync && unhealthy.info.Offset > healthy.info.Offset && ctl.beats(unhealthy, healthy)) {
+		return unhealthy.member
+	}
+	return healthy.member
+}
+
+// beats compares by rank, and then by offset. A tie goes to a node that is already a primary, since a switchover may
+// have completed before the exit.
+func (ctl *controller) beats(a, b contender) bool {
+	switch {
+	case b.member == nil:
+		return true
+	case a.rank != b.rank:
+		return a.rank > b.rank
+	case a.info.Offset != b.info.Offset:
+		return a.info.Offset > b.info.Offset
+	case a.info.Replica != b.info.Replica:
+		return b.info.Replica
+	}
+	return ctl.preference(a.member) < ctl.preference(b.member)
+}
+
+// demoteBehind lowers the rank of the replicas that an orderly stop of a host has left without the primary's last
+// writes. It returns true if the election must wait for another reconcile.
+func (ctl *controller) demoteBehind(c *records.Cache, sh *records.Shard) (again bool) {
+	for _, n := range sh.Nodes {
+		m := ctl.members[n.ID]
+		if !c.Kind().Persistent || n.Rank() <= records.RankStale || !m.up() || !m.info.Replica {
+			continue
+		}
+		behind, err := machine.ReadBehind(m.machine, n.ID)
+		if err != nil {
+			ctl.failed("cannot determine whether the replica lacks writes", n.ID, err)
+			again = true
+		} else if behind != nil && !behind.Reached(&m.info) {
+			ctl.recordRank(n, records.RankStale)
+			again = true
+		}
+	}
+	return again
 }
 
 // candidateIsLate reports that an in-sync replica is running and has not answered in time. It may have the most data.
@@ -201,7 +252,7 @@ func (ctl *controller) mayUnfence(c *records.Cache, sh *records.Shard, primary *
 			}
 		case m.info.Loading, !m.info.Responding && m.failures <= 1: // bounded: a hung node is killed, and one that fails to start is skipped
 			return false
-		case m.eligible() && m.info.AheadOf(&primary.info, n.Synced) && (best == nil || m.info.Offset > best.info.Offset):
+		case m.eligible() && m.info.AheadOf(&primary.info, n.Synced) && (best == nil || m.replaces(best)):
 			best = m
 		}
 	}
@@ -214,6 +265,14 @@ func (ctl *controller) mayUnfence(c *records.Cache, sh *records.Shard, primary *
 		ctl.change(func(c *records.Cache) { c.Switchover = &records.Switchover{Shard: sh.ID, Node: primary.id} })
 	}
 	return false
+}
+
+// replaces reports whether m is the better of two replicas that are both ahead of their restarted primary.
+func (m *member) replaces(other *member) bool {
+	if last := m.info.Health.Election == machine.ElectLast; last != (other.info.Health.Election == machine.ElectLast) {
+		return !last
+	}
+	return m.info.Offset > other.info.Offset
 }
 
 // replicaAvailable reports whether a replica that has been in sync is available.

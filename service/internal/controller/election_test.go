@@ -47,6 +47,14 @@ func TestFailoverCandidate(t *testing.T) {
 			third.info = machine.ParseInfo("role:slave\r\nmaster_link_status:up\r\nslave_priority:0\r\nmaster_repl_offset:20\r\n")
 			third.info.Responding = true
 		}, want: "shop-002"},
+		"the replica with more data is unhealthy": {change: func(_ *records.Cache, _, third *member) { third.info.Health.Election = machine.ElectLast }, want: "shop-002"},
+		"the same, and neither is in sync": {awayFor: time.Second, copies: records.CopyRecent, change: func(_ *records.Cache, _, third *member) {
+			third.info.Health.Election = machine.ElectLast
+		}, want: "shop-003"},
+		"only an unhealthy replica is in sync": {change: func(c *records.Cache, _, third *member) {
+			third.info.Health.Election, c.Shards[0].Nodes[1].Synced = machine.ElectLast, false
+		}, want: "shop-003"},
+		"the replica with more data is indexing": {change: func(_ *records.Cache, _, third *member) { third.info.Health.Election = machine.ElectLater }, want: "shop-003"},
 		"a replica is late": {change: func(_ *records.Cache, primary, third *member) {
 			primary.exited, third.info = time.Now().Add(time.Hour), machine.Info{}
 		}, want: nobody},

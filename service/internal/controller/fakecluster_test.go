@@ -126,6 +126,10 @@ func (w *world) runCLI(_ context.Context, _ *records.Cache, words []string) erro
 		}
 		var owners []*fakeServer
 		for _, p := range w.members() {
+			replicated := slices.ContainsFunc(w.members(), func(r *fakeServer) bool { return r.follows == p.address && r.reachable() })
+			if p.slots == 0 && p.follows == "" && !replicated && !slices.Contains(flags["--without"], p.address+":6379") {
+				w.t.Errorf("%s gets slots before it has a replica", p.node)
+			}
 			if p.slots = 0; p.follows == "" && !slices.Contains(flags["--without"], p.address+":6379") {
 				owners = append(owners, p)
 			}

@@ -39,18 +39,19 @@ type world struct {
 	s       *state.State
 	manager *Manager
 
-	mu          sync.Mutex             // guards the fields below, and those of all hosts and servers
-	servers     map[string]*fakeServer // by node; the last one, whether it runs or not
-	lost        map[string]bool        // by host
-	acked       int                    // the offset of the last acknowledged write
-	installed   int                    // counts the installations of a binary
-	regions     fakeRegions
-	launchError error
-	launches    []time.Time
-	steps       int  // the commits and host operations of controllers so far
-	crashAt     int  // the step after which the service crashes; 0 for none
-	crashed     bool // until the service is reopened, nothing that it does has an effect
-	apiCommit   bool // the next commit is that of an API action
+	mu            sync.Mutex             // guards the fields below, and those of all hosts and servers
+	servers       map[string]*fakeServer // by node; the last one, whether it runs or not
+	lost          map[string]bool        // by host
+	acked         int                    // the offset of the last acknowledged write
+	installed     int                    // counts the installations of a binary
+	regions       fakeRegions
+	launchError   error
+	healthAtStart string // see fakeServer.health
+	launches      []time.Time
+	steps         int  // the commits and host operations of controllers so far
+	crashAt       int  // the step after which the service crashes; 0 for none
+	crashed       bool // until the service is reopened, nothing that it does has an effect
+	apiCommit     bool // the next commit is that of an API action
 
 	crashEvery   int              // if not 0, the service crashes again and again, after this many steps
 	data         map[string]int64 // see store
@@ -245,7 +246,7 @@ func (h *fakeHost) Launch(node string, args ...string) (*machine.Server, error) 
 		return nil, err
 	}
 	p := &fakeServer{w: w, node: node, host: h.id, address: settings["bind"], memcached: settings["engine"] == records.EngineMemcached,
-		cluster: settings["cluster-enabled"] == "yes", loads: 1, binary: w.installed, sockets: map[string]bool{}, ended: make(chan struct{})}
+		cluster: settings["cluster-enabled"] == "yes", health: w.healthAtStart, loads: 1, binary: w.installed, sockets: map[string]bool{}, ended: make(chan struct{})}
 	if old := w.servers[node]; old != nil && old.host == h.id {
 		if p.cluster {
 			p.clusterState, p.follows = old.clusterState, old.follows
@@ -324,6 +325,9 @@ type fakeServer struct {
 	global memberSettings
 	serverlessState
 	follows       string // the address of its primary; "" if it is one
+	health        string // its health fields in INFO
+	noLease       bool   // the controller has fenced it
+	lags          bool   // its link is up, but no write arrives
 	offset, loads int
 	binary        int // world.installed when it started
 	sockets       map[string]bool
@@ -334,13 +338,17 @@ type fakeServer struct {
 func (p *fakeServer) reachable() bool { return p != nil && p.Alive() && !p.w.lost[p.host] }
 
 // writable is false on a lost host, whose lease expires.
-func (p *fakeServer) writable() bool { return p.reachable() && p.follows == "" && !p.gateway }
+func (p *fakeServer) writable() bool {
+	return p.reachable() && p.follows == "" && !p.gateway && !p.noLease
+}
 
 // replicate copies the offset of the server's primary, and reports whether the link is up.
 func (p *fakeServer) replicate() bool {
 	for _, primary := range p.w.servers {
-		if primary.address == p.follows && primary.writable() && p.reachable() {
-			p.offset = primary.offset
+		if primary.address == p.follows && primary.reachable() && primary.follows == "" && !primary.gateway && p.reachable() {
+			if !p.lags {
+				p.offset = primary.offset
+			}
 			return true
 		}
 	}
@@ -367,7 +375,7 @@ func (p *fakeServer) execute(words []string) (string, error) {
 		if p.cluster {
 			group = p.clusterInfo()
 		}
-		group += p.globalInfo()
+		group += p.globalInfo() + p.health
 		role := "role:master"
 		if p.follows != "" {
 			link := map[bool]string{true: "up", false: "down"}[p.replicate()]
@@ -375,10 +383,17 @@ func (p *fakeServer) execute(words []string) (string, error) {
 		}
 		return fmt.Sprintf("%s\r\nmaster_repl_offset:%d\r\nconfig_loads:%d\r\nlease_supported:1", group+role, p.offset, p.loads), nil
 	}
+	if words[0] == "CONFIG" && p.noLease && slices.Contains(words, os.DevNull) { // a repetition is no step
+		return "OK", nil
+	}
 	if err := w.step(p.host); err != nil {
 		return "", err
 	}
 	switch {
+	case words[0] == "CONFIG" && words[2] == "lease-file":
+		p.noLease = slices.Contains(words, os.DevNull)
+		w.checkOnePrimary(p)
+	case words[0] == "FAILOVER" && strings.Contains(p.health, "stalled"): // it never completes
 	case words[0] == "FAILOVER":
 		p.follows = words[2]
 		for _, to := range w.servers {
@@ -396,7 +411,7 @@ func (p *fakeServer) execute(words []string) (string, error) {
 		p.follows = ""
 		w.checkOnePrimary(p)
 	default:
-		p.follows = words[1]
+		p.follows, p.health = words[1], "" // which aborts a script
 	}
 	return "OK", nil
 }
@@ -440,6 +455,9 @@ func (p *fakeServer) Reload() {
 	p.w.locked(func() {
 		if p.loads++; !p.w.crashed {
 			p.loadMemberSettings()
+		}
+		if p.noLease {
+			p.w.t.Errorf("a reload gives %s its lease back", p.node)
 		}
 		p.loadLimit()
 	})

@@ -90,13 +90,16 @@ func (ctl *controller) startGateway(c *records.Cache, m *member) {
 	})
 }
 
-// replaceGateway records a new gateway. If the host of the current one responds, the new one starts beside it, and
-// the current one drains.
+// replaceGateway records a new gateway. Unless the host of the current one is lost or drained, the new one starts
+// beside it, and the current one drains.
 func (ctl *controller) replaceGateway(c *records.Cache, why string) {
 	old := c.Serverless.Gateway
 	hostFor := func(s *state.State) string {
 		if s.HostLost(old.Host) { // growing caches fill the hosts, and without a gateway no client is served
 			return cmp.Or(s.HostForGateway(c, s.AllocatedMemory()), s.HostForGateway(c, nil))
+		}
+		if s.HostDrained(old.Host) {
+			return s.HostForGateway(c, s.AllocatedMemory())
 		}
 		return old.Host
 	}

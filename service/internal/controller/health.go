@@ -59,7 +59,7 @@ func (ctl *controller) fault(c *records.Cache) string {
 			if m == nil {
 				continue
 			}
-			if status := m.info.GroupStatus; status != "" && status != groupmember.StatusOK && status != groupmember.StatusSyncing {
+			if status := m.info.GroupStatus; status != "" && status != groupmember.StatusOK && status != groupmember.StatusSyncing && status != records.ConditionIndexing {
 				return fmt.Sprintf("node %s reports %s: %s", n.ID, status, m.info.GroupReason)
 			}
 			switch {
@@ -70,6 +70,8 @@ func (ctl *controller) fault(c *records.Cache) string {
 				return "primary node " + n.ID + " is loading its data"
 			case !m.serves():
 				return "primary node " + n.ID + " does not respond"
+			case m.info.Health.StepDown || m.info.Health.Stalled():
+				return "primary node " + n.ID + " reports " + m.info.Health.Reason
 			case m.info.Cluster && m.conn != nil:
 				witness = m
 			}

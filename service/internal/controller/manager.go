@@ -5,6 +5,7 @@
 package controller
 
 import (
+	"maps"
 	"slices"
 	"sync"
 
@@ -66,6 +67,7 @@ func (m *Manager) predecessor(c *records.Cache, others []*records.Cache) <-chan 
 func (m *Manager) committed(before, after records.View) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	hostsChanged := !maps.Equal(before.Hosts().Rows, after.Hosts().Rows)
 	for _, table := range []records.Table[records.Cache]{after.Groups(), after.Clusters(), after.ServerlessCaches()} {
 		for _, c := range table.Rows {
 			switch ctl := m.controllers[records.KeyOf(c)]; {
@@ -73,7 +75,7 @@ func (m *Manager) committed(before, after records.View) {
 				ctl = newController(m.s, c)
 				ctl.predecessorDone, ctl.newCache = m.predecessor(c, append(after.Groups().All(), before.Clusters().All()...)), c.Fresh
 				m.add(ctl)
-			case c != before.CacheAt(ctl.key) || before.ConfigVersion() != after.ConfigVersion():
+			case c != before.CacheAt(ctl.key) || before.ConfigVersion() != after.ConfigVersion() || hostsChanged:
 				ctl.trigger()
 			}
 		}

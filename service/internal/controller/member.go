@@ -72,6 +72,7 @@ type member struct {
 	cert         *x509.Certificate // nil if it has none
 
 	info              machine.Info
+	fencedAt          int64     // its offset when stepDown had fenced it; 0 if it has not been read
 	down              bool      // as published in State.Observed
 	disconnectedSince time.Time // since when it has had no link to a running primary
 }
@@ -199,7 +200,7 @@ func (m *member) detach() {
 	if m.process.Alive() && !m.hostLost {
 		return
 	}
-	m.exited = time.Now()
+	m.exited, m.fencedAt = time.Now(), 0
 	m.recovering = m.recovering || !m.lastReply.IsZero()
 	m.process, m.lastReply, m.sockets, m.disconnectedSince, m.loads = nil, time.Time{}, nil, time.Time{}, 0
 	if m.control != nil {

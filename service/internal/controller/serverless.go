@@ -129,7 +129,7 @@ func (ctl *controller) sizingInput(s *state.State, c *records.Cache, settled boo
 	}
 	allocated := s.AllocatedMemory()
 	for id, h := range s.Hosts().Rows {
-		in.Free[id], in.Lost[id] = max(0, cmp.Or(h.Memory, sizing.Unlimited)-allocated[id]), s.HostLost(id) || !h.Serverless
+		in.Free[id], in.Lost[id] = max(0, cmp.Or(h.Memory, sizing.Unlimited)-allocated[id]), !s.HostTakesNodes(id) || !h.Serverless
 	}
 	for _, sh := range c.Shards {
 		u := ctl.usage.shards[sh.ID]
@@ -237,8 +237,8 @@ func (ctl *controller) advanceMove(c *records.Cache) {
 			old.Replaced, sh.Nodes[lost].Replaced = false, true
 			return nil
 		case id == sh.Primary && !c.Cluster: // in cluster mode, leave does this
-			if at := slices.IndexFunc(sh.Nodes, func(n *records.Node) bool { return n != old && ctl.members[n.ID].info.InSync }); at >= 0 {
-				c.Switchover = &records.Switchover{Shard: sh.ID, Node: sh.Nodes[at].ID}
+			if to := ctl.handoverTarget(sh); to != nil {
+				c.Switchover = &records.Switchover{Shard: sh.ID, Node: to.ID}
 			}
 		default:
 			c.RetireNode(sh, old)

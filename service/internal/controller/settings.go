@@ -45,7 +45,7 @@ func nodeSettings(s *state.State, c *records.Cache, n *records.Node) map[string]
 	if evictionSuspended(c, n) {
 		all["maxmemory-policy"] = "noeviction"
 	}
-
+	configureIdentity(s, c, n, all)
 	if driverOf(c).configure(s, c, n, all); c.Serverless != nil {
 		configureServerless(c, n, all)
 	}
@@ -157,6 +157,8 @@ func (ctl *controller) syncSettings(c *records.Cache) (done bool) {
 	for _, n := range c.Processes() {
 		if m := ctl.members[n.ID]; m.stopping && c.IsGateway(n.ID) {
 			continue
+		} else if n.Fenced && !m.hostLost { // a reload would give it its lease back
+			done = false
 		} else if m.up() {
 			done = ctl.syncNodeSettings(c, n, m) && done
 		} else if !m.hostLost {
@@ -204,6 +206,9 @@ func (ctl *controller) syncNodeSettings(c *records.Cache, n *records.Node, m *me
 	}
 	if m.tooOldForMember(c) {
 		unknown = append(unknown, globalSettings...)
+	}
+	if m.tooOldForIdentity() {
+		unknown = append(unknown, identitySetting)
 	}
 	settings, users, err := renderFiles(ctl.s, c, n, unknown...)
 	secure := c.TLS || c.IsGateway(n.ID)

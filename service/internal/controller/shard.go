@@ -45,6 +45,9 @@ func (ctl *controller) reconcileShard(c *records.Cache, sh *records.Shard) (done
 		ctl.replacePrimary(c, sh, primary)
 		return false
 	}
+	if ctl.stepDown(c, sh, primary) {
+		return false
+	}
 	// The primary may have changed, and must not be made a replica of the former one.
 	if done = ctl.ensurePrimary(c, sh, primary); ctl.record() != c {
 		return false
@@ -91,7 +94,7 @@ func (ctl *controller) reboot(c *records.Cache, sh *records.Shard) bool {
 	return true
 }
 
-// promote makes a candidate the primary. The former primary has exited, is a replica, or has lost its lease. The
+// promote makes a candidate the primary. The former primary has exited, is a replica, or has no lease. The
 // decision is committed before the server is notified, so that no other node is promoted after a crash in between.
 func (ctl *controller) promote(c *records.Cache, sh *records.Shard, candidate *member) {
 	former := sh.Primary
@@ -195,7 +198,12 @@ func (ctl *controller) ensureReplica(c *records.Cache, sh *records.Shard, n *rec
 		}
 		if err := m.command("REPLICAOF", sh.Node(sh.Primary).Address, records.PortOf(c)); err != nil {
 			ctl.failed("cannot start replication from the primary", m.id, err)
+			ctl.killIfStuck(n, m, err)
 		}
+		return false
+	}
+	if n.Fenced {
+		ctl.unfence(c, n)
 		return false
 	}
 	if m.info.InSync {

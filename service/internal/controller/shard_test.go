@@ -5,6 +5,7 @@ package controller
 import (
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"testing"
 
@@ -101,6 +102,8 @@ type failingHost struct {
 }
 
 func (*failingHost) Deliver(string) error { return nil }
+
+func (*failingHost) Read(string, string) ([]byte, error) { return nil, os.ErrNotExist }
 
 func (h *failingHost) Launch(node string, _ ...string) (*machine.Server, error) {
 	h.tried = append(h.tried, node)

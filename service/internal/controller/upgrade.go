@@ -57,21 +57,17 @@ func (ctl *controller) upgrade(c *records.Cache) {
 	if c.Serverless == nil && !ctl.trackUpdate(c, outdated) { // a serverless cache has no window, and is upgraded at once
 		return
 	}
+	if !ctl.upgradedAreReady(c, outdated) {
+		return
+	}
 	for _, sh := range c.Shards {
-		var candidate *records.Node
 		for _, n := range sh.Nodes {
-			if n.ID == sh.Primary {
-				continue
-			}
-			if slices.Contains(outdated, n.ID) {
+			if n.ID != sh.Primary && slices.Contains(outdated, n.ID) {
 				ctl.restartForUpgrade(c, n.ID)
 				return
 			}
-			if m := ctl.members[n.ID]; m.up() && m.info.InSync {
-				candidate = n
-			}
 		}
-		switch {
+		switch candidate := ctl.readyTarget(sh); {
 		case !slices.Contains(outdated, sh.Primary):
 		case candidate != nil:
 			ctl.s.Event(c, "%s is upgrading to the installed version: promoting %s", c.Title(), candidate.ID)
@@ -79,12 +75,20 @@ func (ctl *controller) upgrade(c *records.Cache) {
 				c.Switchover, c.Status = &records.Switchover{Shard: sh.ID, Node: candidate.ID}, records.StatusModifying
 			})
 			return
-		case len(sh.Nodes) > 1: // the replicas are down, and may return
+		case len(sh.Nodes) > 1: // the replicas are down or drained, and may return
 		case c.Kind().Persistent: // otherwise a restart would lose the data
 			ctl.restartForUpgrade(c, sh.Primary)
 			return
 		}
 	}
+}
+
+// upgradedAreReady reports whether the nodes that have restarted serve all requests again, as after rebuilding their
+// indexes.
+func (ctl *controller) upgradedAreReady(c *records.Cache, outdated []string) bool {
+	return !slices.ContainsFunc(c.Processes(), func(n *records.Node) bool {
+		return ctl.members[n.ID].info.Health.NotReady && !slices.Contains(outdated, n.ID)
+	})
 }
 
 func (ctl *controller) restartForUpgrade(c *records.Cache, id string) {
