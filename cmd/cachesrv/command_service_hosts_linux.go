@@ -24,7 +24,8 @@ func serviceHostsCommand() *cobra.Command {
 		Short: "List the hosts of the service with their zone, state, free memory and nodes",
 		Long: `List the hosts of the service with their zone, state, memory available for caches, and nodes. Primaries are marked with an asterisk.
 
-A silent host has not responded for several seconds, and its primaries do not accept writes. In scripts, use cachesrv aws elasticache describe-hosts.`,
+A silent host has not responded for several seconds, and its primaries do not accept writes. After cachesrv service drain, a host is
+draining while it has primaries or gateways, and then drained. In scripts, use cachesrv aws elasticache describe-hosts.`,
 		Args: noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
 			words := []string{"elasticache", "describe-hosts", "--output", "json"}
@@ -60,7 +61,11 @@ func printHosts(out io.Writer, hosts []api.Host) error {
 				nodes[i] += "*"
 			}
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", h.Address, h.AvailabilityZone, h.Status, memory, strings.Join(nodes, " "))
+		state := h.Status
+		if h.DrainStatus != "" {
+			state += "," + h.DrainStatus
+		}
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", h.Address, h.AvailabilityZone, state, memory, strings.Join(nodes, " "))
 	}
 	return w.Flush()
 }

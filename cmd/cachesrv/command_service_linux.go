@@ -95,7 +95,7 @@ stops, and it adopts them again when it starts.`,
 	stop.Flags().StringVar(&o.Dir, "dir", "/var/lib/cachesrv/service", "data directory of the service")
 	c.AddCommand(stop, serviceAllowCommand(), serviceHostsCommand(), serviceCostsCommand(), serviceRecoverCommand(), serviceCACommand(), serviceCertificateCommand())
 	c.AddCommand(servicePairCommand(), serviceRegionsCommand(), serviceUnpairCommand())
-	c.AddCommand(serviceTokenCommand())
+	c.AddCommand(serviceTokenCommand(), serviceDrainCommand(), serviceUndrainCommand())
 	return c
 }
 

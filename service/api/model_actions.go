@@ -68,6 +68,7 @@ var ElastiCache = &Model{
 		NewAction[DescribeUserGroupsInput, DescribeUserGroupsOutput]("DescribeUserGroups"),
 		NewAction[DescribeUsersInput, DescribeUsersOutput]("DescribeUsers"),
 		NewAction[DisassociateGlobalReplicationGroupInput, DisassociateGlobalReplicationGroupOutput]("DisassociateGlobalReplicationGroup"),
+		NewAction[DrainHostInput, DrainHostOutput]("DrainHost"),
 		NewAction[ExportServerlessCacheSnapshotInput, ExportServerlessCacheSnapshotOutput]("ExportServerlessCacheSnapshot"),
 		NewAction[FailoverGlobalReplicationGroupInput, FailoverGlobalReplicationGroupOutput]("FailoverGlobalReplicationGroup"),
 		NewAction[IncreaseNodeGroupsInGlobalReplicationGroupInput, IncreaseNodeGroupsInGlobalReplicationGroupOutput]("IncreaseNodeGroupsInGlobalReplicationGroup"),
@@ -95,6 +96,7 @@ var ElastiCache = &Model{
 		NewAction[SwitchEngineInput, SwitchEngineOutput]("SwitchEngine"),
 		NewAction[TestFailoverInput, TestFailoverOutput]("TestFailover"),
 		NewAction[TestMigrationInput, TestMigrationOutput]("TestMigration"),
+		NewAction[UndrainHostInput, UndrainHostOutput]("UndrainHost"),
 		NewAction[UnpairRegionInput, UnpairRegionOutput]("UnpairRegion"),
 	},
 }

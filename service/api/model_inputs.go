@@ -426,6 +426,10 @@ type DisassociateGlobalReplicationGroupInput struct {
 	ReplicationGroupRegion   string `required:"true"`
 }
 
+type DrainHostInput struct {
+	Address string `required:"true"`
+}
+
 type ExportServerlessCacheSnapshotInput struct {
 	ServerlessCacheSnapshotName string `required:"true"`
 	S3BucketName                string `required:"true"`
@@ -645,6 +649,10 @@ type TestFailoverInput struct {
 type TestMigrationInput struct {
 	ReplicationGroupId       string                 `required:"true"`
 	CustomerNodeEndpointList []CustomerNodeEndpoint `required:"true" item:"member"`
+}
+
+type UndrainHostInput struct {
+	Address string `required:"true"`
 }
 
 type UnpairRegionInput struct {

@@ -235,6 +235,10 @@ type DisassociateGlobalReplicationGroupOutput struct {
 	GlobalReplicationGroup *GlobalReplicationGroup
 }
 
+type DrainHostOutput struct {
+	Host *Host
+}
+
 type ExportServerlessCacheSnapshotOutput struct {
 	ServerlessCacheSnapshot *ServerlessCacheSnapshot
 }
@@ -329,6 +333,10 @@ type TestFailoverOutput struct {
 
 type TestMigrationOutput struct {
 	ReplicationGroup *ReplicationGroup
+}
+
+type UndrainHostOutput struct {
+	Host *Host
 }
 
 type UnpairRegionOutput struct {

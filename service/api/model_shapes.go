@@ -278,11 +278,14 @@ type Host struct {
 	MemoryMB         *int
 	MemoryLeftMB     *int
 	CacheNodes       []HostCacheNode `item:"member"`
+	DrainStatus      string
 }
 
 type HostCacheNode struct {
 	CacheClusterId string
 	CurrentRole    string
+	DrainStatus    string
+	DrainMessage   string
 }
 
 type KeysLeftBehind struct {

@@ -23,7 +23,11 @@ func (v *visit) hosts() (*screen, error) {
 		for _, n := range h.CacheNodes {
 			nodes = append(nodes, n.CacheClusterId+" ("+n.CurrentRole+")")
 		}
-		t.add(text(h.Address), status(h.Status), text(h.AvailabilityZone), text(memory), listed(nodes))
+		state := status(h.Status)
+		if h.DrainStatus != "" {
+			state.Text += ", " + h.DrainStatus
+		}
+		t.add(text(h.Address), state, text(h.AvailabilityZone), text(memory), listed(nodes))
 	}
 	return &screen{Title: "Hosts", Search: true, Sections: []section{{Table: t, Live: 5}}}, nil
 }

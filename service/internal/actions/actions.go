@@ -85,6 +85,8 @@ func ElastiCache(s *state.State) api.Table {
 		"AllowNetworks":           handle(s, allowNetworks),
 		"DescribeAllowedNetworks": handle(s, describeAllowedNetworks),
 		"DescribeHosts":           handle(s, describeHosts),
+		"DrainHost":               handle(s, drainHost),
+		"UndrainHost":             handle(s, undrainHost),
 
 		"DescribePairedRegions": handle(s, describePairedRegions),
 		"PairRegion":            handle(s, pairRegion),

@@ -192,6 +192,8 @@ func requestPrimary(s *state.State, c *records.Cache, id string) error {
 	case id == sh.Primary:
 		return nil
 	case n.Staleness != "" && s.HostLost(sh.Node(sh.Primary).Host): // the caller accepts the loss of the latest writes
+	case s.HostDrained(n.Host):
+		return api.InvalidParameterCombinationException.New("The host of %s is drained", id)
 	case !n.Synced && !c.Cluster: // in cluster mode, the nodes decide when to switch
 		return api.InvalidParameterCombinationException.New("%s is not in sync yet", id)
 	}

@@ -146,7 +146,7 @@ func roomFor(s *state.State, c *records.Cache) sizing.Cache {
 	}
 	allocated := s.AllocatedMemory()
 	for id, h := range s.Hosts().Rows {
-		if !s.HostLost(id) {
+		if s.HostTakesNodes(id) {
 			in.Free[id] = cmp.Or(h.Memory, sizing.Unlimited) - allocated[id] - records.GatewayMemory
 		}
 	}

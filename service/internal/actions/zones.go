@@ -95,7 +95,7 @@ func largestZone(s *state.State) string {
 	hosts := map[string]int{}
 	if s.MultiHost() {
 		for id, h := range s.Hosts().Rows {
-			if !s.HostLost(id) {
+			if s.HostTakesNodes(id) {
 				hosts[h.Zone]++
 			}
 		}
