@@ -216,6 +216,7 @@ func (r *replica) runLink(ctx context.Context) error {
 	if m := r.e.group.Present(); m != nil {
 		hello.Address, hello.Port = m.Host(), m.Port() // the address by which the group knows this server
 	}
+	hello.Full = hello.Full || r.e.lostValues()
 	answer, err := conn.Greet(&hello)
 	if err != nil {
 		return err
@@ -308,6 +309,7 @@ func (r *replica) fullSync(ctx context.Context, conn *psync.Conn, history lineag
 		return err
 	}
 	r.e.group.faults.clear()
+	r.e.store.ForgetReadErrors()
 	return nil
 }
 
@@ -328,6 +330,10 @@ func (r *replica) acknowledge(conn *psync.Conn, done <-chan struct{}) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for r.sendAck(conn) == nil {
+		if r.e.lostValues() { // the next link asks for a full sync
+			_ = conn.Close()
+			return
+		}
 		select {
 		case <-tick.C:
 		case <-done:

@@ -142,7 +142,7 @@ func (l *primaryLink) run() {
 
 // repairDelay spaces out the full syncs of a replica that diverges repeatedly, since each one puts load on the primary.
 func (l *primaryLink) repairDelay() time.Duration {
-	if !l.f.hasDiverged() {
+	if !l.f.needsFullSync() {
 		return 0
 	}
 	l.repairs = l.repairs.next()
@@ -272,7 +272,7 @@ func (l *primaryLink) attempt() error {
 	if hello.Proof, err = l.nextProof(); err != nil {
 		return err
 	}
-	hello.Full = l.f.hasDiverged()
+	hello.Full = l.f.needsFullSync()
 	hello.Proceed = func(a *psync.Answer) error { return l.vetPrimary(conn, &hello, a) }
 	a, err := conn.Greet(&hello)
 	if err == nil {

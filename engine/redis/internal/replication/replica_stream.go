@@ -80,7 +80,7 @@ func (l *primaryLink) acknowledge(conn *psync.Conn, received, done <-chan struct
 		}
 		end, file := l.mgr.Changes.End(), l.mgr.data.Log()
 		complete := l.read.Load() == end && (file == nil || file.Synced() >= end)
-		if l.sendAck(conn) != nil {
+		if l.f.needsFullSync() || l.sendAck(conn) != nil { // its disk tier may have lost values
 			_ = conn.Close()
 			return
 		}
