@@ -166,9 +166,16 @@ func (c *comparison) checkBatch(db int, names []string, source []dumpedKey) erro
 		return err
 	}
 	for i, name := range names {
-		if what, err := c.difference(name, source[i], target[i]); err != nil {
+		what, err := c.difference(source[i], target[i])
+		if err != nil {
 			return err
-		} else if what != "" {
+		}
+		if what == "" && source[i].payload != "" && target[i].payload != "" && c.existing != existingKeep {
+			if state := c.state.keyDifference(name, source[i].state, target[i].state); state != "" {
+				what = otherState + state
+			}
+		}
+		if what != "" {
 			c.suspects[copyKey{db, name}] = what
 		} else {
 			delete(c.suspects, copyKey{db, name})
@@ -184,7 +191,7 @@ func (c *comparison) checkBatch(db int, names []string, source []dumpedKey) erro
 const otherState = "has other "
 
 // difference describes how a key differs on the target, or returns "".
-func (c *comparison) difference(name string, source, target dumpedKey) (string, error) {
+func (c *comparison) difference(source, target dumpedKey) (string, error) {
 	expiring := func(k dumpedKey) bool { return !k.expires.IsZero() && time.Until(k.expires) < ttlSlack }
 	switch {
 	case source.payload == "" && (target.payload == "" || expiring(target) || !c.wasEmpty):
@@ -199,11 +206,7 @@ func (c *comparison) difference(name string, source, target dumpedKey) (string, 
 		return "exists only on the target", nil
 	case source.expires.IsZero() != target.expires.IsZero() || source.expires.Sub(target.expires).Abs() > ttlSlack:
 		return "has another TTL", nil
-	}
-	if state := c.state.keyDifference(name, source.state, target.state); state != "" {
-		return otherState + state, nil
-	}
-	if sameValue([]byte(source.payload), []byte(target.payload)) {
+	case sameValue([]byte(source.payload), []byte(target.payload)):
 		return "", nil
 	}
 	if same, err := c.modules.same(source.payload, target.payload); same || err != nil {

@@ -212,12 +212,7 @@ func (e *copyEndpoint) scanKeyStates(ctx context.Context, db int, each func(name
 	}
 	for _, l := range e.nodes {
 		n := e.states[l]
-		if !n.registry && !n.noKeys {
-			one := copyEndpoint{nodes: []*clusterLink{l}}
-			if err := one.scan(ctx, []int{db}, func(_ int, names []string) error { return f(names) }); err != nil {
-				return err
-			}
-		}
+		all := !n.registry && !n.noKeys
 		for _, kind := range n.kinds {
 			if !n.registry || kind.Scope != scopeKey {
 				continue
@@ -232,8 +227,12 @@ func (e *copyEndpoint) scanKeyStates(ctx context.Context, db int, each func(name
 			if err != nil {
 				return err
 			}
-			if refused != nil {
-				n.keysErr = refused
+			all = all || refused != nil
+		}
+		if all {
+			one := copyEndpoint{nodes: []*clusterLink{l}}
+			if err := one.scan(ctx, []int{db}, func(_ int, names []string) error { return f(names) }); err != nil {
+				return err
 			}
 		}
 	}
