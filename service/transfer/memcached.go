@@ -222,7 +222,7 @@ func (f *FromMemcached) Copy(ctx context.Context, to Dial) error {
 		return err
 	}
 	defer end()
-	t := &toRedis{out: newRedis(conn)}
+	t := &toRedis{out: newRedis(conn), prefixes: map[string]bool{}}
 	if _, err := t.out.ask("FLUSHALL"); err != nil {
 		return err
 	}
@@ -251,11 +251,22 @@ type toRedis struct {
 	moment int64 // Unix ms at which all items of the node expire; 0 for never
 	last   bool  // the full sync is complete
 	bytes  int
+
+	tagged   bool            // a tag has been copied
+	prefixes map[string]bool // whose invalidation has not ended
 }
 
 // joined appends or prepends to an existing value.
 const joined = `local v = redis.call('GET', KEYS[1])
-if v then redis.call('SET', KEYS[1], ARGV[1] .. v .. ARGV[2], 'KEEPTTL') end`
+if v then ` + saveTags + ` redis.call('SET', KEYS[1], ARGV[1] .. v .. ARGV[2], 'KEEPTTL') ` + restoreTags + ` end`
+
+// SET drops tags, but the record of an item may be an update that keeps them: an overwrite has an untag record too.
+const (
+	saveTags    = `local tags = redis.call('CACHESRV', 'TAGS', KEYS[1])`
+	restoreTags = `if #tags > 0 and redis.call('EXISTS', KEYS[1]) == 1 then redis.call('CACHESRV', 'TAG', KEYS[1], unpack(tags)) end`
+	updated     = saveTags + ` redis.call('SET', KEYS[1], unpack(ARGV)) ` + restoreTags
+	untagged    = `local v = redis.call('GET', KEYS[1]) if v then redis.call('SET', KEYS[1], v, 'KEEPTTL') end`
+)
 
 func (t *toRedis) do(words [][]byte) error {
 	word, list := string(words[0]), make([]string, len(words))
@@ -277,6 +288,15 @@ func (t *toRedis) do(words [][]byte) error {
 		t.out.queue("EVAL", joined, "1", list[1], "", list[2])
 	case word == "prepend" && len(list) == 3:
 		t.out.queue("EVAL", joined, "1", list[1], list[2], "")
+	case word == "tag" && len(list) > 2:
+		t.tagged = true
+		t.out.queue(append([]string{"CACHESRV", "TAG"}, list[1:]...)...)
+	case word == "untag" && len(list) == 2:
+		t.out.queue("EVAL", untagged, "1", list[1])
+	case word == "prefix" && len(list) == 2:
+		t.prefixes[list[1]] = true
+	case word == "prefix_done" && len(list) == 2:
+		delete(t.prefixes, list[1])
 	case word == "flush_all" && len(list) == 2 && !t.last:
 		t.moment = number(list[1])
 	case word == "flush_all":
@@ -297,12 +317,18 @@ func (t *toRedis) set(name, value string, at int64) {
 	if t.moment > 0 && (at == 0 || at > t.moment) {
 		at = t.moment
 	}
-	if at > 0 {
-		t.out.queue("SET", name, value, "PXAT", strconv.FormatInt(at, 10))
-	} else {
-		t.out.queue("SET", name, value)
+	words := []string{"SET", name, value}
+	if t.last && t.tagged {
+		words = []string{"EVAL", updated, "1", name, value}
 	}
+	if at > 0 {
+		words = append(words, "PXAT", strconv.FormatInt(at, 10))
+	}
+	t.out.queue(words...)
 }
+
+// errNoKey is the reply to the tags of an item that has expired.
+const errNoKey = resp.Refusal("ERR no such key")
 
 // send flushes the queued commands to Redis, and keeps the source connections alive.
 func (t *toRedis) send() error {
@@ -312,7 +338,7 @@ func (t *toRedis) send() error {
 		return err
 	}
 	for _, reply := range replies {
-		if refused, is := reply.(resp.Refusal); is {
+		if refused, is := reply.(resp.Refusal); is && refused != errNoKey {
 			if strings.HasPrefix(string(refused), "OOM") {
 				return ErrFull
 			}
@@ -329,6 +355,9 @@ func (t *toRedis) send() error {
 
 // complete checks that no stored key has been evicted.
 func (t *toRedis) complete() error {
+	for prefix := range t.prefixes {
+		t.out.queue("CACHESRV", "INVALIDATE-PREFIX", prefix)
+	}
 	if err := t.send(); err != nil {
 		return err
 	}

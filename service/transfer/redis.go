@@ -116,6 +116,7 @@ func texts(reply any) (list []string) {
 type candidate struct {
 	name string
 	size int
+	tags []string
 }
 
 // sift returns the keys that can be copied, and counts the others in found unless that is nil.
@@ -123,19 +124,25 @@ func (f *FromRedis) sift(r *redis, names []string, found *Findings) (fit []candi
 	for _, name := range names {
 		r.queue("TYPE", name)
 		r.queue("STRLEN", name)
+		r.queue("CACHESRV", "TAGS", name)
 	}
 	replies, err := r.exchange()
 	if err != nil {
 		return nil, err
 	}
 	for i, name := range names {
-		kind, _ := replies[2*i].(string)
-		size, _ := replies[2*i+1].(int64)
+		kind, _ := replies[3*i].(string)
+		size, _ := replies[3*i+1].(int64)
 		if kind == "none" { // deleted meanwhile
 			continue
 		}
 		if reason := f.obstacle(name, kind, size); reason == "" {
-			fit = append(fit, candidate{name, int(size)})
+			all := texts(replies[3*i+2])
+			tags := slices.DeleteFunc(slices.Clone(all), func(tag string) bool { return !oneWord(tag) || tag == "noreply" })
+			if len(tags) < len(all) && found != nil {
+				found.leave("a tag that Memcached cannot name, whose key moves", name, 1)
+			}
+			fit = append(fit, candidate{name, int(size), tags})
 		} else if found != nil {
 			found.leave(reason, name, 1)
 		}
@@ -159,8 +166,11 @@ func (f *FromRedis) obstacle(name, kind string, size int64) string {
 }
 
 // plain reports whether a key is valid in Memcached.
-func plain(name string) bool {
-	return name != "" && len(name) <= keyMax && !strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r == 0x7f })
+func plain(name string) bool { return len(name) <= keyMax && oneWord(name) }
+
+// oneWord reports whether a text can be an argument in the Memcached protocol.
+func oneWord(text string) bool {
+	return text != "" && !strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r == 0x7f })
 }
 
 // Survey implements Source.
@@ -302,6 +312,9 @@ func (f *FromRedis) move(r *redis, names []string, out *memcached) error {
 			at, _ := replies[2*i+1].(int64)
 			if is && f.obstacle(c.name, "string", int64(len(value))) == "" { // otherwise it has changed, and is copied again
 				out.set(c.name, value, at)
+				for _, tag := range c.tags { // one at a time, since a line is limited
+					out.queue("tag " + c.name + " " + tag + "\r\n")
+				}
 			}
 		}
 		if err := out.exchange(); err != nil {
