@@ -73,12 +73,13 @@ func TestReplicationIdentity(t *testing.T) {
 
 func TestAPrimaryRecoversOnlyItsOwnData(t *testing.T) {
 	primary := startAt(t, "redis", t.TempDir(), harness.FreePort(t))
-	mustDo(t, primary.Dial(t), "SET", "key", "own")
 	var replicas []*harness.Server
 	for range 2 {
 		replicas = append(replicas, startAt(t, "redis", t.TempDir(), harness.FreePort(t), replicaOf(primary)))
 		harness.InStep(t, primary, replicas[len(replicas)-1])
 	}
+	mustDo(t, primary.Dial(t), "SET", "key", "own")
+	harness.CaughtUp(t, primary, replicas[1])
 	harness.Eventually(t, harness.Patience, "the replicas are listed", func() (bool, string) {
 		list, _ := os.ReadFile(filepath.Join(primary.Dir, "replicas-"+strconv.Itoa(primary.Port)))
 		return strings.Count(string(list), ":") == 2, string(list)
