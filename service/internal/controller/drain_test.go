@@ -113,15 +113,39 @@ func TestDrainReportsWhatCannotMove(t *testing.T) {
 	})
 }
 
+func (w *world) markBehind(p *fakeServer) {
+	if err := os.WriteFile(filepath.Join(w.fleet.Machines[p.host].StagingDir(p.node), datadir.BehindFile), []byte("{}"), 0o600); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+// TestClusterReplicaLeftBehindByAStop: the replica's host was shut down before the primary's, and is back first.
+func TestClusterReplicaLeftBehindByAStop(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.call("CreateReplicationGroup", &api.CreateReplicationGroupInput{ReplicationGroupId: "shop", CacheNodeType: "cache.t4g.micro",
+			ClusterMode: "enabled", ReplicasPerNodeGroup: new(1)})
+		w.awaitCluster("creation", 1)
+		primary, replica := w.servers["shop-0001-001"], w.servers["shop-0001-002"]
+		w.markBehind(replica)
+		w.fleet.Lose(primary.host, 3*time.Second)
+		w.locked(func() { w.lost[primary.host] = true })
+		began := time.Now()
+		replica.Kill()
+		w.await("the start of the replica", func() bool { return w.servers[replica.node] != replica })
+		if time.Since(began) < w.s.Options.ReplaceAfter || w.countEvents("no replica is known to have its latest writes") != 1 {
+			t.Errorf("started after %s; events: %q", time.Since(began), events(w.s))
+		}
+	})
+}
+
 // TestReplicaLeftBehindByAStop: the primary's host has stopped with writes that only its own disk has.
 func TestReplicaLeftBehindByAStop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		first := w.createShop()
 		replica := w.servers["shop-002"]
-		if err := os.WriteFile(filepath.Join(w.fleet.Machines[replica.host].StagingDir(replica.node), datadir.BehindFile), []byte("{}"), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		w.markBehind(replica)
 		w.locked(func() {
 			w.acked++
 			first.offset, w.lost[first.host] = w.acked, true

@@ -52,7 +52,7 @@ func (ctl *controller) reconcileCluster(c *records.Cache) (done bool) {
 		}
 		for _, n := range sh.Nodes {
 			m := ctl.members[n.ID]
-			if m.discovered && m.process == nil {
+			if m.discovered && m.process == nil && !ctl.awaitsPrimary(c, sh, n) {
 				ctl.start(c, sh, n)
 			}
 			// Its join was interrupted by the loss of the service or of another node.
@@ -96,6 +96,34 @@ func (ctl *controller) reconcileCluster(c *records.Cache) (done bool) {
 		ctl.staleMembersChecked = c
 	}
 	return done
+}
+
+// awaitsPrimary reports whether a replica must not start yet: the host of its primary is away, and orderly stops have
+// left every replica without the last writes. The cluster would promote it nevertheless.
+func (ctl *controller) awaitsPrimary(c *records.Cache, sh *records.Shard, n *records.Node) bool {
+	primary := ctl.members[sh.Primary]
+	away := ctl.s.HostLate(primary.host)
+	if primary.hostLost {
+		away = time.Since(primary.lostSince) < ctl.s.Options.ReplaceAfter
+	}
+	if !away || n.ID == sh.Primary || !n.Joined || ctl.members[n.ID].hostLost {
+		return false
+	}
+	for _, other := range ctl.reachableNodes(sh)[1:] {
+		m := ctl.members[other.ID]
+		if !other.Joined || ctl.s.HostLate(m.host) {
+			continue
+		}
+		if behind, err := machine.ReadBehind(m.machine, m.id); err == nil && (behind == nil || behind.Reached(&m.info)) {
+			return false
+		}
+	}
+	if primary.hostLost && !primary.outageReported {
+		primary.outageReported = true
+		ctl.s.Event(c, "Node group %s has no primary: the host of %s does not respond, and no replica is known to have its latest writes. "+
+			"The replicas are started after %s", sh.ID, primary.id, ctl.s.Options.ReplaceAfter)
+	}
+	return true
 }
 
 // failoverTestDelay delays the restart of a primary that TestFailover has killed, unless a replica is promoted earlier.

@@ -29,6 +29,10 @@ const (
 	catchUpLimit = 5 * time.Second        // for the first replica of a shard
 	catchUpGrace = 500 * time.Millisecond // for the others
 	catchUpPoll  = 10 * time.Millisecond
+
+	// stopSkew is how long a replica in cluster mode keeps its link, in case its primary's host is stopping too. A
+	// running cluster node does not heed the note that it may lack writes.
+	stopSkew = 300 * time.Millisecond
 )
 
 // stopHost is what a stop needs from the host.
@@ -142,6 +146,9 @@ func (f *stopFence) settle(n localNode, paused <-chan struct{}) {
 		if info.InSync {
 			f.markBehind(n.cache, n.Node, machine.Behind{})
 		}
+		if info.InSync && n.cache.Kind().Consensus {
+			time.Sleep(stopSkew)
+		}
 		return
 	}
 	if !fenced {
@@ -203,9 +210,9 @@ func (f *stopFence) catchesUp(ctx context.Context, c *records.Cache, replica *re
 	return false
 }
 
-// markBehind keeps the controller from promoting a replica while its primary's host is away.
+// markBehind keeps a replica from being promoted while its primary's host is away.
 func (f *stopFence) markBehind(c *records.Cache, n *records.Node, b machine.Behind) {
-	if kind := c.Kind(); !kind.Persistent || kind.Consensus {
+	if !c.Kind().Persistent {
 		return
 	}
 	if err := f.host.markBehind(n, b); err != nil {

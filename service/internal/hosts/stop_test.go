@@ -117,14 +117,15 @@ func TestStopFencesNodes(t *testing.T) {
 		takes  time.Duration
 		behind string
 	}{
-		"replica in sync":     {shard: &stoppingShard{}, host: "p"},
-		"replica lags":        {shard: &stoppingShard{lag: 4500 * time.Millisecond}, host: "p", takes: 4500 * time.Millisecond},
-		"cluster mode":        {shard: &stoppingShard{lag: time.Second}, host: "p", spec: records.CacheSpec{Cluster: true}, takes: time.Second},
-		"replica stays back":  {shard: &stoppingShard{lag: time.Hour}, host: "p", takes: catchUpLimit, behind: "r:{h 100}"},
-		"replica unreachable": {shard: &stoppingShard{replicaDown: true}, host: "p", behind: "r:{h 100}"},
-		"no pause":            {shard: &stoppingShard{refusesPause: true}, host: "p", takes: pauseLimit + hostLease},
-		"memcached":           {shard: &stoppingShard{}, host: "p", spec: records.CacheSpec{Engine: records.EngineMemcached}, takes: hostLease},
-		"the replica's host":  {shard: &stoppingShard{}, host: "r", behind: "r:{ 0}"},
+		"replica in sync":          {shard: &stoppingShard{}, host: "p"},
+		"replica lags":             {shard: &stoppingShard{lag: 4500 * time.Millisecond}, host: "p", takes: 4500 * time.Millisecond},
+		"cluster mode":             {shard: &stoppingShard{lag: time.Second}, host: "p", spec: records.CacheSpec{Cluster: true}, takes: time.Second},
+		"replica stays back":       {shard: &stoppingShard{lag: time.Hour}, host: "p", takes: catchUpLimit, behind: "r:{h 100}"},
+		"replica unreachable":      {shard: &stoppingShard{replicaDown: true}, host: "p", behind: "r:{h 100}"},
+		"no pause":                 {shard: &stoppingShard{refusesPause: true}, host: "p", takes: pauseLimit + hostLease},
+		"memcached":                {shard: &stoppingShard{}, host: "p", spec: records.CacheSpec{Engine: records.EngineMemcached}, takes: hostLease},
+		"a cluster replica's host": {shard: &stoppingShard{}, host: "r", spec: records.CacheSpec{Cluster: true}, takes: stopSkew, behind: "r:{ 0}"},
+		"the replica's host":       {shard: &stoppingShard{}, host: "r", behind: "r:{ 0}"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
