@@ -6,23 +6,29 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/cachesrv/cachesrv/e2e/harness"
 	"github.com/cachesrv/cachesrv/e2e/internal/dataset"
 )
 
-// migrate moves a range of slots at once.
-func (c column) migrate(from, to *harness.Server, first, last int) {
+// beginMigration starts to move a range of slots at once.
+func (c column) beginMigration(from, to *harness.Server, first, last int) (done func() (bool, string)) {
 	c.Helper()
 	c.must(from, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", strconv.Itoa(first), strconv.Itoa(last), "NODE", c.must(to, "CLUSTER", "MYID").Str)
-	harness.Eventually(c, harness.Patience, "the migration has succeeded", func() (bool, string) {
+	return func() (bool, string) {
 		newest := c.must(from, "CLUSTER", "GETSLOTMIGRATIONS").Elems[0]
 		state, _ := newest.Get("state")
 		if state.Str == "failed" || state.Str == "cancelled" {
 			c.Fatalf("the migration has ended: %q", newest.Strings())
 		}
 		return state.Str == "success", newest.String()
-	})
+	}
+}
+
+func (c column) migrate(from, to *harness.Server, first, last int) {
+	c.Helper()
+	harness.Eventually(c, harness.Patience, "the migration has succeeded", c.beginMigration(from, to, first, last))
 	c.awaitAgreement(from, to)
 }
 
@@ -32,7 +38,9 @@ func TestAtomicMigration(t *testing.T) {
 		d := c.fill(c.cache(old), dataset.NewShard)
 		added := c.addNode(old)
 		d.Demote(c.cache(old))
-		c.migrate(old, added, 1, 16383) // the source keeps a slot, and so its work in progress
+		done := c.beginMigration(old, added, 1, 16383) // the source keeps a slot, and so its work in progress
+		d.ReadUntil("CLUSTER MIGRATESLOTS", c.cache(old), time.Millisecond, done)
+		c.awaitAgreement(old, added)
 		d.AwaitWrites()
 		d.Check("CLUSTER MIGRATESLOTS", c.cache(added))
 	})

@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
-	"github.com/cachesrv/cachesrv/e2e/harness"
 	"github.com/cachesrv/cachesrv/e2e/internal/dataset"
 )
 
@@ -131,21 +131,21 @@ func TestCrossingServerless(t *testing.T) {
 	s := newService(t, "--serverless-shard-size=32mb")
 	s.Must("CreateServerlessCache", "ServerlessCacheName=shop", "Engine=valkey")
 	cache := dataset.Cache{Addrs: []string{s.Serverless("shop").Endpoint.String()}, TLS: s.trust(), Managed: true}
-	awaitShards := func(what string, holds func(shards int) bool) {
-		harness.Eventually(t, harness.Patience, what, func() (bool, string) {
+	d := dataset.New(t, cache, dataset.Options{Refused: map[string]string{"quotas": "is not supported", "limits": "is not supported"}})
+	awaitShards := func(way string, holds func(shards int) bool) {
+		d.ReadUntil(way, cache, 100*time.Millisecond, func() (bool, string) {
 			r := s.serverlessRecord("shop")
 			return r.Status == "available" && holds(len(r.Shards)), fmt.Sprint(r)
 		})
 	}
-	d := dataset.New(t, cache, dataset.Options{Refused: map[string]string{"quotas": "is not supported", "limits": "is not supported"}})
 	d.Grow(cache, 34<<20)
-	awaitShards("the cache has split", func(shards int) bool { return shards > 1 })
+	awaitShards("the split of a serverless cache", func(shards int) bool { return shards > 1 })
 	d.AwaitWrites()
 	d.Compare("the split of a serverless cache", cache)
 
 	d.Resume(cache)
 	d.Shrink(cache)
-	awaitShards("the shards have merged", func(shards int) bool { return shards == 1 })
+	awaitShards("the merge of a serverless cache", func(shards int) bool { return shards == 1 })
 	d.AwaitWrites()
 	d.Check("the merge of a serverless cache", cache)
 }

@@ -34,6 +34,24 @@ func (d *Dataset) Check(way string, cache Cache) {
 	d.report(way)
 }
 
+// ReadUntil repeats the samples' state reads on the same connections until done holds, and once more. Their replies must
+// not change while the data moves.
+func (d *Dataset) ReadUntil(way string, cache Cache, interval time.Duration, done func() (bool, string)) {
+	d.t.Helper()
+	d.failures = map[string][]string{}
+	c, seen := newClient(d.t.Context(), cache), ""
+	ended := harness.Poll(harness.Patience, interval, func() (ended bool) {
+		ended, seen = done()
+		for _, section := range d.sections {
+			d.compareReads(c, c.at, section, section.States)
+		}
+		return ended
+	})
+	if d.report("reads during " + way); !ended {
+		d.t.Fatalf("%s has not ended (last seen: %s)", way, seen)
+	}
+}
+
 func (d *Dataset) compare(cache Cache) *client {
 	d.t.Helper()
 	d.Pause()
@@ -128,16 +146,18 @@ func (d *Dataset) compareReplies(c *client) {
 	d.t.Helper()
 	primaries := c.primaries(d.t)
 	for _, section := range d.sections {
-		compare := func(addr string, reads [][]string) {
-			for i, r := range c.from(d.t, addr, reads...) {
-				if want := d.replies[harness.Command(reads[i]...)]; r.Raw != want {
-					d.fail(rowOf(section), "%.80q gives %.100q, not %.100q", reads[i], r.Raw, want)
-				}
-			}
-		}
-		compare(c.at, section.Checks)
+		d.compareReads(c, c.at, section, section.Checks)
 		for _, addr := range primaries {
-			compare(addr, section.States)
+			d.compareReads(c, addr, section, section.States)
+		}
+	}
+}
+
+func (d *Dataset) compareReads(c *client, addr string, section harness.Samples, reads [][]string) {
+	d.t.Helper()
+	for i, r := range c.from(d.t, addr, reads...) {
+		if want := d.replies[harness.Command(reads[i]...)]; r.Raw != want {
+			d.fail(rowOf(section), "%.80q gives %.100q, not %.100q", reads[i], r.Raw, want)
 		}
 	}
 }
