@@ -95,3 +95,16 @@ func TestAPrimaryRecoversOnlyItsOwnData(t *testing.T) {
 		t.Errorf("the primary has recovered %.20q", got)
 	}
 }
+
+// A cluster node that takes over a standalone server is a member of a group, and the server is not.
+func TestAServerWithAnIdentityHandsOverToAClusterNode(t *testing.T) {
+	for _, identity := range []string{"", "orders"} {
+		primary := startAt(t, "redis", t.TempDir(), harness.FreePort(t), "--replication-identity=orders")
+		node := startAt(t, "redis", t.TempDir(), harness.FreeNodePort(t), "--cluster-enabled=yes", "--replication-identity="+identity,
+			"--cluster-takes-over=127.0.0.1 "+strconv.Itoa(primary.Port))
+		harness.InStep(t, primary, node)
+		mustDo(t, primary.Dial(t), "FAILOVER")
+		primary.AwaitInfo(t, "master_link_status", "up")
+		node.AwaitInfo(t, "role", "master")
+	}
+}

@@ -406,8 +406,8 @@ func (s *session) exchangeIdentities(text []byte) (reply string) {
 		return "-ERR syntax error"
 	}
 	own, joined := s.e.group.Identity()
-	if !s.e.group.on {
-		own.Group = s.e.conf.Get("replication-identity")
+	if !s.e.group.on || replica.Member == "" { // a standalone server may follow a member
+		own = psync.Identity{Group: s.e.conf.Get("replication-identity")}
 	} else if !joined {
 		return replyNotInGroup
 	}

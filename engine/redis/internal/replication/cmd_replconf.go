@@ -113,8 +113,8 @@ func (c Request) exchangeIdentities(text []byte) error {
 		return command.ErrSyntax
 	}
 	own, joined := c.mgr.Group.Identity()
-	if !c.mgr.Group.On {
-		own.Group = c.mgr.settings.Get("replication-identity")
+	if !c.mgr.Group.On || replica.Member == "" { // a standalone server may follow a member, such as the node that has taken it over
+		own = psync.Identity{Group: c.mgr.settings.Get("replication-identity")}
 	} else if !joined {
 		return errNotInGroup
 	}
