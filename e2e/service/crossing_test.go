@@ -125,13 +125,14 @@ func TestCrossingGlobalDatastore(t *testing.T) {
 	})
 }
 
-// A serverless cache has no tier. Its clients cannot tell that nodes change, so every state must survive.
+// A serverless cache has no tier. A client cannot tell that nodes change, so every state must survive while its connection
+// stays open. That includes the scripts that it has sent with EVAL.
 func TestCrossingServerless(t *testing.T) {
 	t.Parallel()
 	s := newService(t, "--serverless-shard-size=32mb")
 	s.Must("CreateServerlessCache", "ServerlessCacheName=shop", "Engine=valkey")
 	cache := dataset.Cache{Addrs: []string{s.Serverless("shop").Endpoint.String()}, TLS: s.trust(), Managed: true}
-	d := dataset.New(t, cache, dataset.Options{Refused: map[string]string{"quotas": "is not supported", "limits": "is not supported"}})
+	d := dataset.New(t, cache, dataset.Options{SameConnection: true, Refused: map[string]string{"quotas": "is not supported", "limits": "is not supported"}})
 	awaitShards := func(way string, holds func(shards int) bool) {
 		d.ReadUntil(way, cache, 100*time.Millisecond, func() (bool, string) {
 			r := s.serverlessRecord("shop")

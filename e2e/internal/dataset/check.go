@@ -39,7 +39,7 @@ func (d *Dataset) Check(way string, cache Cache) {
 func (d *Dataset) ReadUntil(way string, cache Cache, interval time.Duration, done func() (bool, string)) {
 	d.t.Helper()
 	d.failures = map[string][]string{}
-	c, seen := newClient(d.t.Context(), cache), ""
+	c, seen := d.reader(cache), ""
 	ended := harness.Poll(harness.Patience, interval, func() (ended bool) {
 		ended, seen = done()
 		for _, section := range d.sections {
@@ -56,7 +56,7 @@ func (d *Dataset) compare(cache Cache) *client {
 	d.t.Helper()
 	d.Pause()
 	d.failures = map[string][]string{}
-	c := newClient(d.t.Context(), cache)
+	c := d.reader(cache)
 	d.compareEntries(c) // first, because a query may fetch a definition that a shard lacks
 	d.Demote(cache)
 	d.compareKeys(c)

@@ -3,7 +3,6 @@
 package dataset
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strconv"
@@ -27,6 +26,9 @@ type Options struct {
 	Uses    []Mechanism       // none: every state must survive
 	Refused map[string]string // states that the source must refuse to create, each with a part of the error
 	Ballast int               // bytes of further strings, to exceed the memory of a cache with a tier
+
+	// SameConnection makes the checks use the connection that has created the samples, so it must stay open.
+	SameConnection bool
 }
 
 // Dataset is the data of all rows. Its methods belong to the test's goroutine.
@@ -38,6 +40,7 @@ type Dataset struct {
 	TTLDrift time.Duration
 
 	scratch *client // a server of its own, which has the registry and computes digests
+	creator *client // has created the samples
 	writer  *writer
 
 	states   []state           // those that must survive
@@ -63,9 +66,8 @@ func New(t *testing.T, source Cache, o Options) *Dataset {
 	t.Helper()
 	scratch := harness.Redis(t, "--save=", "--enable-debug-command=yes")
 	d := &Dataset{t: t, Options: o, scratch: newClient(t.Context(), Cache{Addrs: []string{scratch.Addr}})}
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	c := newClient(ctx, source)
+	c := newClient(t.Context(), source)
+	d.creator = c
 
 	types, others := readSamples(t, typeFamilies), readSamples(t, otherFamilies)
 	registry := d.registry(slices.Concat(types, others))
@@ -77,6 +79,14 @@ func New(t *testing.T, source Cache, o Options) *Dataset {
 	d.record(c)
 	d.Resume(source)
 	return d
+}
+
+// reader returns the client for a check.
+func (d *Dataset) reader(cache Cache) *client {
+	if d.SameConnection {
+		return d.creator
+	}
+	return newClient(d.t.Context(), cache)
 }
 
 func readSamples(t testing.TB, packages string) []harness.Samples {
