@@ -2,9 +2,12 @@
 
 package cluster
 
+import "slices"
+
 // Volunteer returns the primary to which replica id should migrate, or "". That is the first primary with slots and no
 // reachable replica. Only one replica migrates: the one with the lowest ID in the shards with the most replicas. keep
-// is the number of replicas that its own primary must retain.
+// is the number of replicas that its own primary must retain. Unless it is 0, one of them must be in sync: the others
+// may lack writes that only this replica has.
 func (s *State) Volunteer(id string, keep int) (peer string) {
 	own, _ := s.Find(id)
 	if own == nil || own.Leads(id) {
@@ -24,6 +27,9 @@ func (s *State) Volunteer(id string, keep int) (peer string) {
 			peer = lead.ID
 		}
 		for _, r := range has {
+			if keep > 0 && !s.hasOtherInSync(sh, r) {
+				continue
+			}
 			if len(has) > most || len(has) == most && first != "" && r < first {
 				most, first = len(has), r
 			}
@@ -43,4 +49,9 @@ func (s *State) replicas(sh *Shard) (ids []string) {
 		}
 	}
 	return ids
+}
+
+// hasOtherInSync reports whether a shard has a reachable in-sync replica other than id.
+func (s *State) hasOtherInSync(sh *Shard, id string) bool {
+	return slices.ContainsFunc(s.replicas(sh), func(other string) bool { return other != id && sh.Group.Find(other).InStep })
 }

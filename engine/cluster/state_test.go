@@ -138,6 +138,9 @@ func TestVolunteer(t *testing.T) {
 	check(1, "q to b")
 	check(3)
 	s = history(t, s, about(Down, "q", ""))
+	check(1, "u to b") // r is the only one in sync
+	sh, u := s.Find("u")
+	s = history(t, s, &Change{Change: group.Change{Action: group.Admit, ID: "u", Term: sh.Group.Term, Revision: u.Revision}})
 	check(1, "r to b")
 	s = history(t, s, about(Down, "c", ""))
 	check(1)
