@@ -199,6 +199,9 @@ func (c *client) request() *command.Row {
 	}
 	if err != nil {
 		c.W.Out = c.W.Out[:mark]
+		if c.awaitTransit(cmd, err) {
+			return nil
+		}
 		if c.gateway.On && relay.Redirected(cmd, err) {
 			c.reject(cmd, err)
 			return nil

@@ -43,6 +43,28 @@ func (c *client) awaitMark(slot int) {
 	})
 }
 
+// awaitTransit suspends a request that has got ErrKeyInTransit, and returns false for any other error.
+func (c *client) awaitTransit(cmd *command.Row, err error) bool {
+	if !c.route.Open.Active() || cmd == c.e.table.Exec || !errors.Is(err, clusternode.ErrKeyInTransit) {
+		return false
+	}
+	p := &c.e.pause
+	c.parked, c.route.Asked = true, false // ASKING also applies to the retry
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.suspend(c); !c.Routing().InTransit() {
+		p.resume()
+	}
+	return true
+}
+
+// ResumeClients implements clusternode.Host.
+func (e host) ResumeClients() {
+	e.pause.mu.Lock()
+	defer e.pause.mu.Unlock()
+	e.pause.resume()
+}
+
 // findSlot returns nil if this node serves the request.
 func (c *client) findSlot(cmd *command.Row) error {
 	if c.route.Open.Active() {

@@ -226,6 +226,9 @@ func (n *Node) adoptForImport(peer string) error {
 	if r.Shard == nil || from == nil || from == r.Shard {
 		return nil // the change is refused
 	}
+	if err := n.awaitSync(peer); err != nil {
+		return err
+	}
 	if r.Shard.Empty() {
 		return n.adoptFromAny(from, beforeKeys)
 	}
@@ -241,7 +244,10 @@ func (n *Node) adoptForSlot(slot int) error {
 	if r.Shard == nil || !r.Shard.Empty() {
 		return nil
 	}
-	return n.adoptFromAny(r.ShardOf(slot), beforeHandover)
+	if err := n.adoptFromAny(r.ShardOf(slot), beforeHandover); err != nil {
+		return err
+	}
+	return n.secureDefinitions(slot)
 }
 
 // prepareOwner has a shard adopt the definitions before SETSLOT NODE, which any node may receive, gives it a slot.

@@ -30,6 +30,8 @@ type Host interface {
 	HoldSlots(slots *core.Slots, reads bool) (release func())
 	// DrainSlots is HoldSlots for the writes of clients only.
 	DrainSlots(slots *core.Slots) (release func())
+	// ResumeClients makes the suspended clients retry their requests.
+	ResumeClients()
 	// RedirectBlocked wakes the blocked clients whose keys this node no longer serves.
 	RedirectBlocked()
 	// UnsubscribeSlots ends the subscriptions to the shard channels of some slots.

@@ -63,6 +63,9 @@ func (f *slotFetch) fetch() error {
 	if err := f.j.Owner.PrepareImport(f.j); err != nil {
 		return err
 	}
+	if err := f.j.secure(false); err != nil { // replicas that are still in their full sync
+		return err
+	}
 	if err := f.j.adopt(beforeKeys); err != nil {
 		return err
 	}
@@ -178,10 +181,13 @@ func (f *slotFetch) seen(words [][]byte) {
 }
 
 // acknowledge answers the pending GETACK. Nothing follows the final one, which is answered only once the imported data
-// is as durable as an acknowledged client write.
+// is as durable as an acknowledged client write, and on the replicas.
 func (f *slotFetch) acknowledge() error {
 	j, state := f.j, MoveFollows
 	if err := f.followDefinitions(); err != nil {
+		return err
+	}
+	if err := j.secure(f.last); err != nil { // also before the pause, so that little is left to wait for in it
 		return err
 	}
 	if f.last {

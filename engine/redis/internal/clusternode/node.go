@@ -40,6 +40,7 @@ type Node struct {
 	started   time.Time
 
 	Migrations Migrations
+	transit    transit
 	Stats      SlotStats
 	jobs       jobs
 	adopter    adopter

@@ -230,6 +230,8 @@ func (c Request) CheckKeys(keys []core.Key) error {
 		return nil
 	case s.migratingTo != "" && here, s.importing && s.many:
 		return command.ErrTryAgain
+	case s.migratingTo != "" && c.InTransit():
+		return ErrKeyInTransit
 	case s.migratingTo != "":
 		if to := c.Admitted.state.Shard(s.migratingTo); to != nil {
 			return c.Redirect("ASK", s.slot, to)

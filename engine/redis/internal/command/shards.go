@@ -31,10 +31,18 @@ type Shards interface {
 	Foreign(slot int) bool
 	// Migrating reports whether slots of this shard are being migrated as a whole.
 	Migrating() bool
+	// TargetReplicas returns how many replicas of the node at an address must have the keys that MIGRATE sends it from a
+	// slot, or why they cannot get them now.
+	TargetReplicas(slot int, host, port string) (int, error)
+	// KeyMigrated reports that the current MIGRATE deletes keys of a slot, such as k, which is locked.
+	KeyMigrated(k core.Key)
 	// Scatter starts an Engine.Call on the primaries of the other shards. gather, which must be called outside of the
 	// store, waits for their replies, and fails unless all have succeeded.
 	Scatter(call ShardCall) (gather func() (replies [][]byte, err error))
 }
+
+// ReplicaPause is how long a migration makes clients wait for replicas. A stalled one leaves the in-sync set sooner.
+const ReplicaPause = 2 * time.Second
 
 // ShardCall is a command for Scatter.
 type ShardCall struct {

@@ -2,6 +2,7 @@
 package migrate
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strings"
@@ -129,12 +130,16 @@ func cmdMIGRATE(c client) error {
 		return nil
 	}
 	o.to.Host, o.to.Port = string(c.Args[1]), string(c.Args[2])
+	if _, err := c.neededReplicas(&o); err != nil {
+		return err
+	}
 	m, err := c.owner.MigratePool().migrateTo(o.to, db, time.Duration(timeout)*time.Millisecond)
 	if err != nil {
 		return err
 	}
 	taken, reusable, err := c.sendKeys(m, there, o.replace)
-	if reusable {
+	reusable, unreplicated := c.secure(m, &o, there, taken, reusable)
+	if err = cmp.Or(err, unreplicated); reusable {
 		c.owner.MigratePool().keepMigration(m)
 	} else {
 		m.close()
@@ -223,7 +228,9 @@ func (c client) dropMigrated(there []int, taken []bool, first int) {
 		}
 	}
 	if n := len(words) - 1; n > 0 {
-		c.Changed(n)
+		if c.Changed(n); c.Server.Shards != nil {
+			c.Server.Shards.KeyMigrated(c.Keys[0])
+		}
 		if c.Tx.Journalling() {
 			c.Record(words...)
 		}
