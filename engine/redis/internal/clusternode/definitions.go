@@ -235,7 +235,12 @@ func (n *Node) adoptForImport(peer string) error {
 	if from.Empty() || r.state.IsDown(peer) {
 		return nil
 	}
-	return n.adopt(from, beforeKeys, nil)
+	err := n.adopt(from, beforeKeys, nil)
+	if errors.Is(err, errFetchDefinitions) { // this shard has the cluster's, unless a client has left it out
+		n.log.Warn("Importing a slot without comparing the definitions with those of its source", "error", err)
+		return nil
+	}
+	return err
 }
 
 // adoptForSlot precedes the assignment of a slot to this shard other than by an atomic migration.
