@@ -220,6 +220,8 @@ func cacheHandler(r redis.Route) handler {
 		return cmdWATCH
 	case "subscribe", "psubscribe", "ssubscribe":
 		return cmdSUBSCRIBE
+	case "cachesrv|state":
+		return cmdSTATE
 	case "scan":
 		return cmdSCAN
 	case "info":
