@@ -130,6 +130,9 @@ func TestIdentity(t *testing.T) {
 	if first == "" || identity(1) != first {
 		t.Errorf("the nodes of a shard have %q and %q", first, identity(1))
 	}
+	if c.Enabling, c.Shards[0].Nodes[1].ClusterMode = true, true; identity(1) != first {
+		t.Error("the primary would refuse the first node in cluster mode")
+	}
 	if c.Secret = "of another cache"; identity(0) == first {
 		t.Error("a later cache with the same name has the same identity")
 	}
