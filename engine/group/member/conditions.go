@@ -12,9 +12,17 @@ import (
 
 // Unblocker is a Server that can end work which keeps it from taking the role that the group has given it.
 type Unblocker interface {
-	// Unblock is called at least once per second while the group has a primary, under the member's lock like Lease.
-	// primary: that is this server.
-	Unblock(primary bool)
+	// Unblock is called at least once per second, under the member's lock like Lease. lead: the server is the primary,
+	// or is wanted as a candidate. follow: another server is the primary.
+	Unblock(lead, follow bool)
+}
+
+// unblock passes on to the server which role it must be able to take. mu is held.
+func (m *Member) unblock(now time.Duration) {
+	if s, ok := m.o.Server.(Unblocker); ok && m.node.Joined() {
+		leads := m.node.Leads()
+		s.Unblock(leads || m.node.Orphaned(now), !leads && m.node.State().Primary != "")
+	}
 }
 
 // With returns the place with the effects of conditions added.

@@ -446,9 +446,7 @@ func (m *Member) run() {
 		claim, claims := m.node.Claims(now)
 		m.touch()
 		m.publish()
-		if s, ok := m.o.Server.(Unblocker); ok && m.node.Joined() && m.node.State().Primary != "" {
-			s.Unblock(m.node.Leads())
-		}
+		m.unblock(now)
 		behind := m.behind
 		lost := joined && !m.leaving && m.o.Patience != nil && !m.touched.IsZero() && time.Since(m.touched) > m.o.Patience()
 		next := tick // work in progress is checked again soon

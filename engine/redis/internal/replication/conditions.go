@@ -56,11 +56,11 @@ func (mgr *Manager) overMemory() condition.Condition {
 const scriptGrace = time.Second
 
 // Unblock implements member.Unblocker. A role change needs the store exclusively.
-func (g *Group) Unblock(primary bool) {
+func (g *Group) Unblock(lead, follow bool) {
 	switch mgr, replica := g.mgr, g.mgr.Changes.isForeign(); {
-	case primary && replica && !mgr.Global.ReadOnly() && !mgr.takingOver():
+	case lead && replica && !mgr.Global.ReadOnly() && !mgr.takingOver():
 		mgr.host.AbortScripts(scriptGrace, nil)
-	case !primary && !replica:
+	case follow && !replica:
 		mgr.AbortScripts(scriptGrace)
 	}
 }

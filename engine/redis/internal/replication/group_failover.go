@@ -160,17 +160,21 @@ func cmdSENTINELfailover(c Request) error {
 	if !slices.ContainsFunc(s.Members, func(o group.Member) bool { return o.InStep && !o.Arbiter && o.ID != s.Primary }) {
 		return errNoGoodReplica
 	}
-	return c.Commit(func() error {
+	if err := c.Commit(func() error {
 		if err := m.AskCanHandOver(""); err != nil {
 			return command.Errorf("%v: %v", errNoGoodReplica, err)
 		}
-		if !c.mgr.data.Start("failover", func() {
-			if err := m.AskHandOver(""); err != nil {
-				c.mgr.log.Warn("The planned failover has failed", "reason", err)
-			}
-		}) {
-			return engine.ErrStopped
-		}
 		return nil
-	})
+	}); err != nil {
+		return err
+	}
+	// Only now: behind a handover that waits for a script, Commit could not enter the store again.
+	if !c.mgr.data.Start("failover", func() {
+		if err := m.AskHandOver(""); err != nil {
+			c.mgr.log.Warn("The planned failover has failed", "reason", err)
+		}
+	}) {
+		return engine.ErrStopped
+	}
+	return nil
 }
