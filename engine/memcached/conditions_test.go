@@ -41,3 +41,21 @@ func TestUnreadableValueIsACondition(t *testing.T) {
 		}
 	}
 }
+
+func TestPrimaryWithAnUnreadableTierStepsDown(t *testing.T) {
+	t.Parallel()
+	g := newGroup(t, 2, "CACHESRV_TIER_DIR="+t.TempDir(), "CACHESRV_TIER_SIZE=1mb")
+	g[0].e.store.SetMaxMemory(8 << 20)
+	must(t, g[0].e.store.SetPolicy("allkeys-lru"))
+	g[0].set("k")
+	tx := g[0].e.store.NewTx()
+	tx.Enter()
+	tx.DemoteAll()
+	tx.Leave()
+	g[0].tier.Add(&diskfaults.Rule{Op: diskfaults.Read, Err: syscall.EIO})
+	if got := g[0].ask("get k\r\n"); strings.HasPrefix(got, "END") {
+		t.Error("the key was evicted")
+	}
+	primaryOf(t, g[1]).want("mg k v\r\n", "VA 1\r\nv\r\n")
+	await(t, "a full sync has repaired the former primary", func() bool { return g[1].fullSyncs() == 1 && g[0].e.NotReady() == "" })
+}

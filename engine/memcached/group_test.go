@@ -27,12 +27,14 @@ import (
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/vfs"
+	diskfaults "github.com/cachesrv/cachesrv/core/vfs/faults"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/changelog"
 )
 
 // node is a server with the setting group, on a loopback port.
 type node struct {
+	tier  *diskfaults.FS // nil without tier-dir
 	t     *testing.T
 	e     *Engine
 	port  int
@@ -83,8 +85,13 @@ func nodeAt(t *testing.T, port int, settings ...string) *node {
 	plan := config.Plan{Engine: config.Memcached, Env: append([]string{"CACHESRV_GROUP=g", "CACHESRV_BIND=127.0.0.1", "CACHESRV_DIR=" + n.dir}, settings...)}
 	conf, err := plan.Load()
 	must(t, err)
-	store, err := core.Open(core.Options{Databases: 1, Shards: 4, Now: func() int64 { return time.Now().UnixMilli() + n.skew.Load() }})
+	store, err := core.Open(core.Options{Databases: 1, Shards: 4, Later: true, Now: func() int64 { return time.Now().UnixMilli() + n.skew.Load() }})
 	must(t, err)
+	if conf.Get("tier-dir") != "" {
+		n.tier = diskfaults.New(vfs.OS)
+		must(t, store.OpenTier(core.TierOptions{Dir: t.TempDir(), Size: 1 << 20, FS: n.tier}))
+	}
+	store.Begin()
 	n.e, err = New(store, conf, hclog.New(&hclog.LoggerOptions{Output: &n.log, Mutex: &n.logMu}))
 	must(t, err)
 	n.e.SetFiles(fillableDisk{vfs.OS, &n.full})
