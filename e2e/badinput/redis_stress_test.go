@@ -18,8 +18,8 @@ import (
 
 const (
 	stressConns    = 50
-	stressCommands = 750 // of each connection
-	stressBatch    = 25  // commands on their way at once
+	stressCommands = 1500 // of each connection
+	stressBatch    = 25   // commands on their way at once
 )
 
 // stressKey is one of few names; the digit leads most commands to a key of their type.

@@ -16,7 +16,7 @@ func TestMain(m *testing.M) { harness.Main(m) }
 
 // total is how many commands a run sends to memcached in all its dialects; Redis, which has more of them, gets two and a half times as many.
 func total(t testing.TB) int {
-	n := 50_000
+	n := 100_000
 	if v := os.Getenv("CACHESRV_DIFF_COMMANDS"); v != "" {
 		var err error
 		if n, err = strconv.Atoi(v); err != nil {

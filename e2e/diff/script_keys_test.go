@@ -13,7 +13,7 @@ import (
 
 // TestScriptKeysAtRandom compares scripts, and functions, that come to their keys in many ways, declared or not. CACHESRV_SCRIPTS is how many.
 func TestScriptKeysAtRandom(t *testing.T) {
-	s, n := newSource(harness.Seed(t)), 750
+	s, n := newSource(harness.Seed(t)), 1500
 	if text := os.Getenv("CACHESRV_SCRIPTS"); text != "" {
 		var err error
 		if n, err = strconv.Atoi(text); err != nil {
