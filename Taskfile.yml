@@ -14,8 +14,11 @@ vars:
     grep -rlE --include='*.go' --exclude-dir=node_modules '^//go:build.*!({{.TAGS | replace "," "|"}})' . | xargs -n 1 dirname | sort -u
   # golangci-lint looks at what has been written since.
   RELEASED: 948d8e5
-  # The release whose Go API must keep working.
-  API: 6d62e048
+  # The releases whose Go API must keep working, and from which a rolling upgrade must work.
+  RELEASES: 6d62e048 bdc31c0f
+  LAST_RELEASE: '{{splitList " " .RELEASES | last}}'
+  # One short case each of four campaigns, which CI runs too.
+  SHORT_CAMPAIGNS: ^TestRollingUpgrade$/^async--save|^TestLostQuorum$|^TestServerlessSharding$|^TestGlobalForcedFailover$/one-shard
 
 tasks:
   default:
@@ -41,6 +44,7 @@ tasks:
           "arenadebug=-vet=off -tags=arenadebug -count=1 -timeout=60m $arena" \
           -- \
           "race=$race $others" \
+          'campaigns=CACHESRV_BIN={{.BIN}} CACHESRV_RELEASED_BIN={{.BIN}}-{{.LAST_RELEASE}} -vet=off -tags=campaign -count=1 -p 1 -timeout=60m -run={{.SHORT_CAMPAIGNS}} ./e2e/group ./e2e/cluster ./e2e/hosts ./e2e/service' \
           -- \
           'e2e=CACHESRV_BIN={{.BIN}} -vet=off -tags=chart -count=1 -p 2 -timeout=60m ./e2e/...' || status=1
         wait || status=1
@@ -53,6 +57,7 @@ tasks:
     cmds:
       - task: build
         vars: {PGO: 'off'}
+      - e2e/need-commit.sh {{.LAST_RELEASE}} e2e/build-release.sh {{.LAST_RELEASE}} {{.BIN}}-{{.LAST_RELEASE}}
       # With go-redis, which both race stages would otherwise compile at the same time.
       - CGO_ENABLED=1 go build -race {{.UNIT}} github.com/redis/go-redis/v9
 
@@ -149,14 +154,13 @@ tasks:
     cmds: ['CACHESRV_SCHEDULES=2000 go test -count=1 -timeout 30m ./service/internal/global']
 
   campaign:upgrade:
-    desc: Rolling upgrades of a group and a cluster from release 6d62e048 under writes, in async and sync mode, followed by a failover
+    desc: Rolling upgrades of a group and a cluster from each release under writes, in async and sync mode, followed by a failover
     deps: [build]
     cmds:
-      - |
-        released=$(mktemp -d) && trap 'rm -rf "$released"' EXIT
-        git archive 6d62e048 | tar -x -C "$released"
-        (cd "$released" && CGO_ENABLED=0 go build -pgo=off -o cachesrv-released ./cmd/cachesrv)
-        CACHESRV_RELEASED_BIN="$released/cachesrv-released" CACHESRV_BIN={{.BIN}} go test -tags=campaign -count=1 -p 1 -v -timeout 30m -run TestRollingUpgrade ./e2e/group ./e2e/cluster
+      - for: {var: RELEASES}
+        cmd: |
+          e2e/build-release.sh {{.ITEM}} {{.BIN}}-{{.ITEM}} &&
+            CACHESRV_RELEASED_BIN={{.BIN}}-{{.ITEM}} CACHESRV_BIN={{.BIN}} go test -tags=campaign -count=1 -p 1 -v -timeout 30m -run TestRollingUpgrade ./e2e/group ./e2e/cluster
 
   campaign:powercut:
     desc: Simulate 100,000 power failures of the append-only file, 1,000 engine restarts, and a failure of each disk operation (CACHESRV_SEED sets the first seed)
@@ -240,9 +244,11 @@ tasks:
           e2e/need-commit.sh {{.RELEASED}} $lint run --new-from-rev={{.RELEASED}} $({{.UNTAGGED}})
 
   lint:api:
-    desc: Fail on incompatible changes to importable Go packages since the last release (apidiff)
+    desc: Fail on incompatible changes to importable Go packages since the releases (apidiff)
     env: {CGO_ENABLED: 0}
-    cmds: ['e2e/need-commit.sh {{.API}} go run -C e2e/typecheck . api ../.. {{.API}}']
+    cmds:
+      - for: {var: RELEASES}
+        cmd: e2e/need-commit.sh {{.ITEM}} go run -C e2e/typecheck . api ../.. {{.ITEM}}
 
   lint:platforms:
     desc: Type-check and assemble every file, for arm64, macOS, Windows and other platforms
