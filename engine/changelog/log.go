@@ -135,6 +135,13 @@ func (l *Log) Hush(why Reason, on bool) {
 	}
 }
 
+// Hushed reports whether Hush is in force for a reason.
+func (l *Log) Hushed(why Reason) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.hushed&why != 0
+}
+
 // Reselect has the next change name its database, for a reader that begins here and does not know it.
 func (l *Log) Reselect() {
 	l.mu.Lock()

@@ -99,6 +99,11 @@ func (mgr *Manager) idleAckPeriod() time.Duration {
 
 func (l *primaryLink) sendAck(conn *psync.Conn) error {
 	words := []string{"REPLCONF", "ACK", strconv.FormatUint(l.mgr.Changes.End(), 10)}
+	// The final snapshot of a stopping server lacks what arrives after it has begun, so WAIT and slot migration must not
+	// count on this copy. The offset was read first, so the snapshot has all of it if the check fails.
+	if l.mgr.Changes.Hushed(changelog.Stopping) {
+		return nil
+	}
 	if file := l.mgr.data.Log(); file != nil {
 		words = append(words, "FACK", strconv.FormatUint(file.Synced(), 10))
 	}
