@@ -16,8 +16,19 @@ import (
 	"github.com/cachesrv/cachesrv/config"
 )
 
-// tokenSize is the length of every token, which looks like "w00042,".
+// tokenSize is the length of every token, which looks like "w00042,". The letter is one of the kinds below.
 const tokenSize = 7
+
+const (
+	plainToken    = 'w'
+	functionToken = 'f' // appended by a function, which also adds it to values of other types
+	witnessToken  = 'd' // appended after the definitions, so a shard that has it must have those too
+	coldToken     = 'c' // stands for a cold value, in the samples only
+	scriptToken   = 's' // appended by a script that then gets stuck
+	foreignToken  = 'x' // appended on a stranger
+)
+
+func (w *world) newToken(kind byte) string { return fmt.Sprintf("%c%05d,", kind, w.tokens.Add(1)) }
 
 // operation is one request that may have had an effect, or has returned a value.
 type operation struct {
@@ -70,6 +81,11 @@ func (s *session) do(patience time.Duration, words ...string) (string, error) {
 	if _, err := s.conn.Write([]byte(strings.Join(words, " ") + "\r\n")); err != nil {
 		return "", err
 	}
+	return s.reply()
+}
+
+// reply reads one reply. The elements of an array are joined with spaces.
+func (s *session) reply() (string, error) {
 	line, err := s.in.ReadString('\n')
 	if err != nil {
 		return "", err
@@ -84,6 +100,13 @@ func (s *session) do(patience time.Duration, words ...string) (string, error) {
 		return "", errRefused(line)
 	case line == "$-1" || line == "EN":
 		return "", nil
+	case line[0] == '*':
+		n, err := strconv.Atoi(line[1:])
+		elements := make([]string, max(n, 0))
+		for i := 0; i < n && err == nil; i++ {
+			elements[i], err = s.reply()
+		}
+		return strings.Join(elements, " "), err
 	case !isValue:
 		return strings.TrimLeft(line, "+:"), nil
 	}
@@ -116,6 +139,8 @@ func (s *session) request(key, token string) (string, error) {
 		return s.do(patience, "ms", key, strconv.Itoa(tokenSize), "MA", "N0\r\n"+token)
 	case token == "":
 		return s.do(patience, "GET", key)
+	case token[0] == functionToken:
+		return s.do(patience, "FCALL", "record", featureKeys(key), token)
 	}
 	return s.do(patience, "APPEND", key, token)
 }
@@ -155,7 +180,10 @@ func (w *world) client(n *node, r *rand.Rand) {
 			op.key = len(w.keys) - 1 // the one that moves in a cluster
 		}
 		if !wrote || !w.sync || r.IntN(3) > 0 {
-			op.token = fmt.Sprintf("w%05d,", w.tokens.Add(1))
+			op.token = w.newToken(plainToken)
+		}
+		if wrote && w.features && op.token != "" && r.IntN(3) == 0 {
+			op.token = w.newToken(functionToken)
 		}
 		value, err := s.request(w.keys[op.key], op.token)
 		var refused errRefused

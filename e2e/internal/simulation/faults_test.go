@@ -6,10 +6,12 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/core/vfs/faults"
 )
 
 type undo func()
@@ -22,7 +24,7 @@ func (w *world) affect(end undo, nodes ...*node) undo {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		for _, n := range nodes {
-			n.faults, n.disturbed = n.faults+by, time.Now()
+			n.faults, n.disturbed, w.affected[n] = n.faults+by, time.Now(), true
 		}
 	}
 	count(1)
@@ -37,18 +39,37 @@ func (w *world) restart(n *node, mayMove bool) {
 	if n.live() != nil {
 		return
 	}
-	if mayMove && !w.oneHost && w.rand.IntN(4) == 0 {
-		w.mu.Lock()
-		old := n.address()
-		n.ip = "127.0.2." + strconv.Itoa(len(w.processes))
-		if !w.cluster { // group-join names the members, as DNS names would
-			w.settings["group-join"] += " " + n.address()
+	if !w.oneHost && (w.occupied(n.ip) || mayMove && w.rand.IntN(4) == 0) {
+		ip := w.newIP()
+		if other := pick(w.rand, w.members...); mayMove && other != n && !w.occupied(other.ip) {
+			ip = other.ip
 		}
-		w.mu.Unlock()
-		w.note("%s moves from %s to %s", n, old, n.address())
+		w.move(n, ip)
 	}
 	w.note("start %s", n)
 	n.start()
+}
+
+// move gives a node that is down another address.
+func (w *world) move(n *node, ip string) {
+	w.note("%s moves from %s to %s", n, n.ip, ip)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if n.ip = ip; !w.cluster { // group-join names the members, as DNS names would
+		w.settings["group-join"] += " " + n.address()
+	}
+}
+
+// newIP returns an address that no process has had.
+func (w *world) newIP() string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return "127.0.2." + strconv.Itoa(len(w.processes))
+}
+
+// occupied reports whether a process runs at an address.
+func (w *world) occupied(ip string) bool {
+	return slices.ContainsFunc(slices.Concat(w.members, w.strangers), func(n *node) bool { return n.ip == ip && n.live() != nil })
 }
 
 func (w *world) crash(n *node, powerCut bool) undo {
@@ -57,6 +78,8 @@ func (w *world) crash(n *node, powerCut bool) undo {
 	n.kill(powerCut)
 	return end
 }
+
+func (w *world) kill(n *node) undo { return w.crash(n, false) }
 
 // terminate sends SIGTERM. Its end waits for the process to exit.
 func (w *world) terminate(n *node) undo {
@@ -158,6 +181,57 @@ func (w *world) fillDisk(n *node) undo {
 	}, n)
 }
 
+// stick runs a script on a primary that writes, and then does not end before the fault does.
+func (w *world) stick(n *node) undo {
+	p := n.live()
+	if p == nil || w.engine != config.Redis || n != w.primary(n.shard) || p.stuck.Swap(true) {
+		return nothing
+	}
+	w.note("a script gets stuck on %s", n)
+	// The built key name makes it run alone. Each round lets the interpreter look at the clock.
+	const script = `local key = KEYS[1] .. '' redis.call('APPEND', key, ARGV[1])
+		repeat local began = redis.call('TIME')[2] redis.log(redis.LOG_DEBUG, '') for _ = 1, 1000 do end until redis.call('TIME')[2] == began`
+	op := &operation{process: p, key: n.shard, token: w.newToken(scriptToken), call: time.Now()}
+	w.record(op) // its outcome stays unknown
+	w.running.Go(func() { _, _ = w.command(n, "EVAL", strconv.Quote(script), "1", w.keys[op.key], op.token) })
+	return w.affect(func() {
+		w.note("the script on %s may end", n)
+		p.stuck.Store(false)
+	}, n)
+}
+
+// breakTier makes a node's cold values unreadable, and has a client run into that.
+func (w *world) breakTier(n *node) undo {
+	p := n.live()
+	if p == nil || p.tierDisk == nil || p.unreadable.Load() {
+		return nothing
+	}
+	tx := p.store.NewTx()
+	if !tx.TryEnter() {
+		return nothing
+	}
+	w.note("reads of the tier of %s fail", n)
+	tx.DemoteAll()
+	tx.Leave()
+	rule := &faults.Rule{Op: faults.Read, Err: syscall.EIO}
+	p.tierDisk.Add(rule)
+	w.destroyCold(p)
+	w.running.Go(func() {
+		if s, err := w.connect(n); err == nil {
+			defer s.conn.Close()
+			if w.cluster {
+				_, _ = s.do(time.Second, "READONLY") // the read then fails too
+			}
+			_, _ = s.request(coldKey(w.keys[n.shard]), "") // checkData reads it again
+		}
+	})
+	return w.affect(func() {
+		w.note("repair the tier of %s", n)
+		p.tierDisk.Drop(rule)
+		p.unreadable.Store(false)
+	}, n)
+}
+
 // snapshot has a node save its data, so that it later restarts with something old.
 func (w *world) snapshot(n *node) {
 	if w.engine == config.Redis && !n.arbiter {
@@ -208,16 +282,21 @@ func (w *world) migrate() {
 	if !w.cluster {
 		return
 	}
-	slot, step := strconv.Itoa(core.Slot([]byte(w.keys[w.shards]))), 1+w.rand.IntN(w.shards-1)
-	w.note("migrate slot %s", slot)
+	step := 1 + w.rand.IntN(w.shards-1)
 	for shard := range w.shards { // only its owner accepts
-		from, to := w.primary(shard), w.primary((shard+step)%w.shards)
-		w.running.Go(func() {
-			if id, err := w.command(to, "CLUSTER", "MYID"); err == nil {
-				_, _ = w.command(from, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", id)
-			}
-		})
+		w.migrateKey(w.shards, shard, (shard+step)%w.shards)
 	}
+}
+
+// migrateKey starts to move the slot of a key from one shard to another.
+func (w *world) migrateKey(key, source, target int) {
+	slot, from, to := strconv.Itoa(core.Slot([]byte(w.keys[key]))), w.primary(source), w.primary(target)
+	w.note("migrate the slot of %s from %s to %s", w.keys[key], from, to)
+	w.running.Go(func() {
+		if id, err := w.command(to, "CLUSTER", "MYID"); err == nil {
+			_, _ = w.command(from, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", id)
+		}
+	})
 }
 
 // order runs SENTINEL LEAVE or TAKEOVER, or what the topology has for it.

@@ -3,7 +3,6 @@
 package simulation
 
 import (
-	"bytes"
 	"maps"
 	"slices"
 	"strings"
@@ -16,15 +15,11 @@ import (
 type observations struct {
 	operations []*operation
 	writes     map[string]*operation // the acknowledged ones, by token
+	read       map[string]*operation // by token: a read in sync mode that returned it
+	coldWrites map[string]*operation // by token
 	lastWrite  map[int]*operation    // by shard
 	promotions []promotion
 	elected    chan *process // for observe
-
-	destroyed   map[string]time.Time // by token: when a process that held it last exited without saving it
-	overwritten map[string]erasure   // by token: when a running process last lost it
-	copies      []byte               // all files that were saved before a full sync
-	excused     map[string]bool      // tokens whose loss an earlier check has accepted
-	firstLoss   time.Time            // when the first of those was destroyed; zero: never
 }
 
 type promotion struct {
@@ -32,14 +27,9 @@ type promotion struct {
 	at      time.Time
 }
 
-type erasure struct {
-	node *node
-	at   time.Time
-}
-
 func newObservations() observations {
 	return observations{writes: map[string]*operation{}, lastWrite: map[int]*operation{}, elected: make(chan *process, 1000),
-		destroyed: map[string]time.Time{}, overwritten: map[string]erasure{}, excused: map[string]bool{}}
+		read: map[string]*operation{}, coldWrites: map[string]*operation{}}
 }
 
 func tokens(value string) (list []string) {
@@ -64,6 +54,7 @@ func (w *world) logged(p *process, line string) {
 	defer w.mu.Unlock()
 	w.log = append(w.log, w.stamp(p.node.name+" "+line))
 	switch {
+	case p.node.foreign:
 	case strings.Contains(line, "This server is the primary of its group") && !p.node.gone:
 		w.promotions = append(w.promotions, promotion{p, time.Now()})
 		select {
@@ -87,17 +78,18 @@ func (w *world) record(op *operation) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.operations = append(w.operations, op)
+	if op.token == "" {
+		for _, token := range tokens(op.value) {
+			if w.writes[token] == nil {
+				w.read[token] = op
+			}
+		}
+	}
 	if shard := op.process.node.shard; op.token != "" && !op.acknowledged.IsZero() {
 		if w.writes[op.token] = op; w.lastWrite[shard] == nil || op.acknowledged.After(w.lastWrite[shard].acknowledged) {
 			w.lastWrite[shard] = op
 		}
 	}
-}
-
-func (w *world) discard(data []byte) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.copies = append(w.copies, data...)
 }
 
 // primary returns the node of a shard that was promoted last, or nil.
@@ -123,7 +115,7 @@ func (w *world) settledReplica(n *node) bool {
 
 // unwritable names a shard that has acknowledged no write since a time. only limits that to some shards.
 func (w *world) unwritable(since time.Time, only func(shard int) bool) string {
-	for shard := range w.shards {
+	for shard := range w.serving {
 		w.mu.Lock()
 		last := w.lastWrite[shard]
 		w.mu.Unlock()
@@ -132,51 +124,6 @@ func (w *world) unwritable(since time.Time, only func(shard int) bool) string {
 		}
 	}
 	return ""
-}
-
-// sample reads the values in a store, and records the tokens that it has lost since the last sample.
-func (w *world) sample(p *process) []string {
-	data := make([]string, len(w.keys))
-	tx := p.store.NewTx()
-	entered := tx.TryEnter()
-	if entered {
-		for i, name := range w.keys {
-			key := p.store.Key([]byte(name))
-			tx.Lock1(key)
-			if it := tx.Find(0, key); it.Ok() {
-				data[i] = string(it.Value())
-			}
-			tx.Unlock()
-		}
-		tx.Leave()
-	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if !entered {
-		return p.data
-	}
-	for i, before := range p.data {
-		if !strings.HasPrefix(data[i], before) {
-			for _, token := range tokens(before) {
-				if !strings.Contains(data[i], token) {
-					w.overwritten[token] = erasure{p.node, time.Now()}
-				}
-			}
-		}
-	}
-	p.data = data
-	return data
-}
-
-// destroy records that a process is about to exit without saving its data.
-func (w *world) destroy(p *process) {
-	w.sampleAll() // what others have deleted by now, such as a migrated slot, is not a surviving copy
-	data := w.sample(p)
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for _, token := range tokens(strings.Join(data, "")) {
-		w.destroyed[token] = time.Now()
-	}
 }
 
 // observe samples all stores, and checks every election.
@@ -191,14 +138,6 @@ func (w *world) observe() {
 			w.checkElection(p)
 		case <-tick.C:
 			w.sampleAll()
-		}
-	}
-}
-
-func (w *world) sampleAll() {
-	for _, n := range w.members {
-		if p := n.live(); p != nil && !n.arbiter {
-			w.sample(p)
 		}
 	}
 }
@@ -260,58 +199,6 @@ func (w *world) checkOnePrimary() {
 	}
 }
 
-// checkData accounts for every acknowledged write that the settled system lacks. After planned operations there must
-// be none (invariant 3). Otherwise it must have been saved to a file before a full sync discarded it (invariant 2), or
-// have been destroyed with the last process that had it. In sync mode only the latter is acceptable (invariant 4).
-func (w *world) checkData(planned bool) {
-	w.mu.Lock()
-	writes := maps.Clone(w.writes)
-	w.mu.Unlock()
-	present := map[string]bool{}
-	for shard := range w.shards {
-		if p := w.primary(shard).live(); p != nil {
-			data := w.sample(p)
-			for _, token := range tokens(strings.Join(data, "")) {
-				present[token] = true
-			}
-			w.await(2, 5*time.Second, func() string { return w.diverged(shard, data[shard]) })
-		}
-	}
-	for _, token := range slices.Sorted(maps.Keys(writes)) {
-		w.mu.Lock()
-		destroyed, wasDestroyed := w.destroyed[token]
-		erased, wasErased := w.overwritten[token]
-		lost := !present[token] && !w.excused[token]
-		saved := lost && bytes.Contains(w.copies, []byte(token))
-		crashed := wasDestroyed && (!wasErased || !destroyed.Before(erased.at))
-		if w.excused[token] = !present[token]; lost && (w.firstLoss.IsZero() || writes[token].call.Before(w.firstLoss)) {
-			w.firstLoss = writes[token].call
-		}
-		forced := w.forced
-		w.mu.Unlock()
-		by := writes[token].process.node
-		switch {
-		case !lost:
-		case planned:
-			w.violate(3, "planned operations have lost %s, which %s acknowledged", token, by)
-		case w.sync && !forced && !crashed:
-			w.violate(4, "%s, which %s acknowledged in sync mode, is lost although a copy survived", token, by)
-		case !saved && !crashed:
-			w.violate(2, "%s, which %s acknowledged, was discarded by %v without a copy", token, by, erased.node)
-		}
-	}
-}
-
-// diverged names a replica that lacks a part of what its primary had.
-func (w *world) diverged(shard int, value string) string {
-	for _, n := range w.servers(shard) {
-		if data := w.sample(n.live()); data == nil || !strings.HasPrefix(data[shard], value) {
-			return n.name + " is ready but does not have its primary's data"
-		}
-	}
-	return ""
-}
-
 // appends is the model of one key. Its input is an *operation.
 var appends = porcupine.Model{
 	Init: func() any { return "" },
@@ -324,17 +211,17 @@ var appends = porcupine.Model{
 	},
 }
 
-// checkLinearizable checks the history of a run in sync mode, and returns the number of operations in it. If every copy
-// of a write was destroyed, which checkData has verified, the history ends before that write.
+// checkLinearizable checks the history of a run in sync mode, and returns the number of operations in it. The writes
+// whose loss checkData has accepted are taken out of it, and out of the values that were read.
 func (w *world) checkLinearizable() (checked int) {
+	lost := func(token string) bool { return w.everLost[token] }
 	for key := range w.keys {
 		var history []porcupine.Operation
 		seen := map[string]time.Time{} // when a read first returned a token
-		inTime := func(op *operation) bool {
-			return op.key == key && !op.acknowledged.IsZero() && (w.firstLoss.IsZero() || op.ret.Before(w.firstLoss))
-		}
+		answered := func(op *operation) bool { return op.key == key && !op.acknowledged.IsZero() && !lost(op.token) }
 		for _, op := range w.operations {
-			if inTime(op) && op.token == "" {
+			if answered(op) && op.token == "" {
+				op.value = strings.Join(slices.DeleteFunc(tokens(op.value), lost), "")
 				for _, token := range tokens(op.value) {
 					if first, ok := seen[token]; !ok || op.ret.Before(first) {
 						seen[token] = op.ret
@@ -345,7 +232,7 @@ func (w *world) checkLinearizable() (checked int) {
 		for _, op := range w.operations {
 			// A write with an unknown outcome matters only if it was read, and has then happened before that.
 			ret, read := seen[op.token]
-			if inTime(op) {
+			if answered(op) {
 				ret = op.ret
 			} else if !read {
 				continue

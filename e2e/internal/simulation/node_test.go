@@ -17,6 +17,8 @@ import (
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/vfs"
+	"github.com/cachesrv/cachesrv/core/vfs/faults"
+	"github.com/cachesrv/cachesrv/core/vfs/simdisk"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/group/member"
 	"github.com/cachesrv/cachesrv/engine/memcached"
@@ -30,6 +32,7 @@ type node struct {
 	zone    string
 	shard   int
 	arbiter bool
+	foreign bool // it is one of the world's strangers
 	ip      string
 	port    int
 
@@ -67,10 +70,15 @@ type process struct {
 	store    *core.Store
 	engine   server
 	server   *engine.Server
-	stopping bool          // the world's mu guards it, and the next two
+	stopping bool          // the world's mu guards it, and the next three
+	doomed   bool          // its data has been recorded as destroyed
 	warned   bool          // it has logged that it is not ready, and not the opposite since
 	data     []string      // by key, at the last sample
 	closed   chan struct{} // when its goroutines have ended
+
+	tierDisk   *faults.FS  // nil without a tier
+	unreadable atomic.Bool // reads of the tier fail
+	stuck      atomic.Bool // a script that logs does not go on
 
 	// The network's mu guards these.
 	dead, paused bool
@@ -82,6 +90,12 @@ func (p *process) owner() *node {
 		return nil
 	}
 	return p.node
+}
+
+func (p *process) isStopping() bool {
+	p.node.w.mu.Lock()
+	defer p.node.w.mu.Unlock()
+	return p.stopping
 }
 
 func (p *process) isPaused() bool { return p != nil && p.paused }
@@ -123,10 +137,26 @@ func (p *process) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
+// scriptLog holds up a script in redis.log while its process is stuck. A busy loop would stop virtual time.
+type scriptLog struct {
+	hclog.Logger
+	process *process
+}
+
+func (l scriptLog) Trace(message string, args ...any) {
+	if message == "script" && l.process.stuck.Load() {
+		time.Sleep(50 * time.Millisecond)
+	}
+	l.Logger.Trace(message, args...)
+}
+
 // plan is the configuration that the node starts with. The world's mu is held.
 func (n *node) plan() *config.Plan {
 	settings := maps.Clone(n.w.settings)
 	maps.Copy(settings, n.settings)
+	if n.foreign {
+		maps.DeleteFunc(settings, func(name, value string) bool { return strings.HasPrefix(name, "group") && value == "" })
+	}
 	settings["bind"], settings["port"], settings["dir"] = n.ip, strconv.Itoa(n.port), dataDir
 	plan := &config.Plan{Engine: n.w.engine, Defaults: map[string]string{}}
 	if n.w.cluster {
@@ -177,19 +207,26 @@ func (p *process) open(plan *config.Plan) (err error) {
 	if p.node.w.cluster {
 		shards = 128 // the least that slots allow
 	}
-	p.store, err = core.Open(core.Options{Shards: shards, Databases: 1, Slots: p.node.w.cluster, Reserve: 64 << 20, NoActiveSweep: true,
+	p.store, err = core.Open(core.Options{Shards: shards, Databases: 1, Slots: p.node.w.cluster, Reserve: 64 << 20, NoActiveSweep: true, Later: true,
 		Now: func() int64 { return p.Now().UnixMilli() }, Spawn: func(name string, f func()) { engine.Go(name, log, f) }})
 	if err != nil {
 		return err
 	}
+	if p.node.w.tiered && !p.node.arbiter {
+		p.tierDisk = faults.New(simdisk.New())
+		if err := p.store.OpenTier(core.TierOptions{Dir: "/tier", Size: 4 << 20, MinValue: coldSize, FS: p.tierDisk}); err != nil {
+			return err
+		}
+	}
 	if plan.Engine == config.Memcached {
 		p.engine, err = memcached.New(p.store, p.settings, log)
 	} else {
-		p.engine, err = redis.New(p.store, p.settings, log)
+		p.engine, err = redis.New(p.store, p.settings, scriptLog{log, p})
 	}
 	if err != nil {
 		return err
 	}
+	p.store.Begin()
 	p.engine.SetFiles(p.disk)
 	if p.server, err = engine.NewServer(p.store, p.engine, engine.Options{System: p, MaxClients: 100, Log: log}); err != nil {
 		return err
@@ -242,6 +279,7 @@ func (n *node) exit(p *process, powerCut bool) bool {
 		}
 	})
 	n.process, n.disk = nil, p.disk.afterExit(seed)
+	p.stuck.Store(false)
 	return true
 }
 
@@ -251,7 +289,7 @@ func (n *node) kill(powerCut bool) {
 	if p == nil {
 		return
 	}
-	n.w.destroy(p)
+	n.w.destroy(p, n.w.persistence != "always")
 	n.w.mu.Lock()
 	stopping := p.stopping
 	p.stopping = true
@@ -278,7 +316,7 @@ func (n *node) stop() {
 	}
 	p.close()
 	if n.live() == p && (w.persistence == "none" || p.disk.full.Load()) {
-		w.destroy(p)
+		w.destroy(p, w.persistence != "always")
 	}
 	n.exit(p, false)
 }

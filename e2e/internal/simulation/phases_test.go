@@ -15,6 +15,9 @@ import (
 // run runs the schedule of the world's seed.
 func (w *world) run() {
 	w.form()
+	if w.grows && !w.failed() {
+		w.phase(w.grow)
+	}
 	for range 1 + w.rand.IntN(2) {
 		if w.failed() {
 			break
@@ -23,16 +26,111 @@ func (w *world) run() {
 			w.snapshot(w.primary(0))
 		}
 		time.Sleep(w.between(0, 500*time.Millisecond))
-		planned := pick(w.rand, w.chaos, w.chaos, w.chaos, w.chaos, w.loss, w.loss, w.loss, w.planned, w.planned, w.planned, w.replaceDisk, w.disaster)()
-		if w.settle(); !w.failed() {
-			w.checkData(planned)
-		}
-		w.mu.Lock()
-		w.forced = false
-		w.mu.Unlock()
+		w.phase(pick(w.rand, w.chaos, w.chaos, w.chaos, w.chaos, w.loss, w.loss, w.loss, w.planned, w.planned, w.planned, w.replaceDisk, w.disaster,
+			w.lossAfterMigration, w.sickness))
 	}
 	close(w.done)
 	w.checkOnePrimary()
+}
+
+// phase runs one phase, and checks the data when the system has settled.
+func (w *world) phase(run func() (planned bool)) {
+	planned := run()
+	if w.settle(); !w.failed() {
+		w.checkData(planned)
+	}
+	if !w.failed() {
+		w.checkFeatures()
+	}
+	w.dismissStrangers()
+	w.mu.Lock()
+	w.forced = false
+	w.mu.Unlock()
+}
+
+// grow adds the last shard to a cluster, and moves a slot to it during a fault.
+func (w *world) grow() (planned bool) {
+	last := w.shards - 1
+	for _, n := range w.members {
+		if n.shard == last {
+			w.join(n)
+		}
+	}
+	w.mu.Lock()
+	w.formed = time.Now()
+	w.mu.Unlock()
+	time.Sleep(w.gap())
+	w.migrateKey(last, 0, last)
+	time.Sleep(w.between(0, 50*time.Millisecond))
+	end := w.anyFault()
+	time.Sleep(w.gap())
+	end()
+	w.settle()
+	w.serving++
+	since := time.Now()
+	w.migrateKey(last, 0, last) // the fault may have cancelled the first attempt
+	w.await(4, 15*time.Second, func() string { return w.unwritable(since, nil) })
+	return false
+}
+
+// lossAfterMigration is invariant 6: a slot migrates to a shard whose replicas lag, and that shard loses its primary.
+func (w *world) lossAfterMigration() (planned bool) {
+	if !w.cluster {
+		return w.chaos()
+	}
+	source := w.owner(w.shards)
+	target := (source + 1 + w.rand.IntN(w.shards-1)) % w.shards
+	primary := w.primary(target)
+	var active []undo
+	for _, n := range w.servers(target) {
+		if n != primary {
+			active = append(active, pick(w.rand, w.pause, w.terminate, w.kill,
+				func(n *node) undo { return w.cutLink(primary, n, drop) },
+				func(n *node) undo { return w.slowDown(n, 400*time.Millisecond) })(n))
+		}
+	}
+	time.Sleep(w.gap())
+	w.migrateKey(w.shards, source, target)
+	time.Sleep(w.between(10*time.Millisecond, 100*time.Millisecond) + w.gap())
+	active = append(active, w.crash(primary, w.rand.IntN(2) == 0))
+	for _, end := range active {
+		end()
+		time.Sleep(w.gap())
+	}
+	return false
+}
+
+// sickness is invariant 5 for a node that runs but cannot serve: it says so, and its shard goes on without it.
+func (w *world) sickness() (planned bool) {
+	n := w.primary(0)
+	var end undo
+	switch {
+	case w.tiered:
+		n = pick(w.rand, w.servers(0)...)
+		if end = w.breakTier(n); w.engine == config.Memcached && n != w.primary(0) {
+			n = nil // its replicas serve no reads, so they have not noticed
+		}
+	case w.engine == config.Redis:
+		end = w.stick(n)
+	default:
+		return w.chaos()
+	}
+	if n != nil {
+		w.await(5, stallTimeout+5*time.Second, func() string {
+			if w.primary(0) == n {
+				return n.name + " cannot serve, but is still the primary"
+			}
+			return ""
+		})
+	}
+	since := time.Now()
+	w.await(4, 6*time.Second, func() string { return w.unwritable(since, nil) })
+	if w.rand.IntN(2) == 0 {
+		w.failOver(pick(w.rand, w.members...))
+		time.Sleep(w.gap())
+	}
+	end()
+	return false
 }
 
 // victim picks a node, the primary of a shard as often as all others together.
@@ -85,7 +183,7 @@ func (w *world) chaos() (planned bool) {
 
 func (w *world) anyFault() undo {
 	n := w.victim()
-	switch w.rand.IntN(18) {
+	switch w.rand.IntN(22) {
 	case 0, 1:
 		return w.crash(n, false)
 	case 2:
@@ -112,6 +210,12 @@ func (w *world) anyFault() undo {
 	case 14:
 		w.stepClock(n)
 		return nothing
+	case 15, 16:
+		return w.reuseAddress(n)
+	case 17:
+		return w.stick(n)
+	case 18:
+		return w.breakTier(n)
 	}
 	w.anyOperation(n)
 	return nothing
@@ -187,6 +291,11 @@ func (w *world) loss() (planned bool) {
 			active = append(active, w.crash(n, powerCut))
 		}
 	}
+	reused := !w.oneHost && w.rand.IntN(4) == 0
+	if reused { // connections to the address are no longer refused
+		w.occupy(lost[0].ip)
+		limit = max(limit, 6*time.Second)
+	}
 	// In sync mode a replica does not qualify if writes may have been acknowledged without it.
 	recovers := func(shard int) bool {
 		return slices.ContainsFunc(w.servers(shard), func(n *node) bool { return !w.sync || n != lagging || idle })
@@ -194,7 +303,7 @@ func (w *world) loss() (planned bool) {
 	if w.await(4, limit, func() string {
 		return w.unwritable(since, func(shard int) bool { return orphaned[shard] && recovers(shard) })
 	}) &&
-		lagging == nil && len(lost) == len(active) && (powerCut || len(lost) == 1) && orphaned[0] && recovers(0) {
+		lagging == nil && !reused && len(lost) == len(active) && (powerCut || len(lost) == 1) && orphaned[0] && recovers(0) {
 		w.measure(powerCut, w.longestGap(0, since))
 	}
 	// The shards whose primaries are left must go on too, when the leases from before have expired.
@@ -315,7 +424,7 @@ func (w *world) scaleIn() {
 func (w *world) replaceDisk() (planned bool) {
 	n, empty, id := w.victim(), w.rand.IntN(2) == 0, ""
 	if !empty {
-		pick(w.rand, w.terminate, func(n *node) undo { return w.crash(n, false) })(n)()
+		pick(w.rand, w.terminate, w.kill)(n)()
 		w.settle()
 		w.checkData(false)
 	} else if w.cluster {
@@ -324,6 +433,7 @@ func (w *world) replaceDisk() (planned bool) {
 	end := w.affect(nothing, n)
 	defer end()
 	defer w.slowDown(pick(w.rand, w.members...), 80*time.Millisecond)()
+	w.destroy(n.live(), true)
 	n.kill(false)
 	w.note("kill %s, and replace its disk: empty %t", n, empty)
 	w.mu.Lock()

@@ -23,6 +23,7 @@ type topology struct {
 	engine  config.Engines
 	cluster bool
 	oneHost bool
+	grows   bool // the last shard joins a cluster that has data
 }
 
 var topologies = []topology{
@@ -35,17 +36,25 @@ var topologies = []topology{
 	{name: "three memcached", nodes: "a0 b0 c0", engine: config.Memcached},
 	{name: "a cluster of two shards", nodes: "a0 b1 b0 c1", engine: config.Redis, cluster: true},
 	{name: "a cluster with its primaries in one zone", nodes: "a0 a1 a2 b0 c1 b2 c0", engine: config.Redis, cluster: true},
+	{name: "a cluster that gets a second shard", nodes: "a0 b1 b0 c1 c0", engine: config.Redis, cluster: true, grows: true},
 }
+
+// stallTimeout is the setting failover-stall-timeout. It is short, so that handovers overlap with other faults.
+const stallTimeout = 3 * time.Second
 
 type world struct {
 	topology
 	sync        bool
 	persistence string // none, snapshot, everysec or always
 	saveDelay   time.Duration
+	features    bool       // the clients also use functions, an index, tags and several types
+	tiered      bool       // every server has a disk tier, and every key a cold value beside it
 	rand        *rand.Rand // belongs to the goroutine that runs the schedule
 	net         *network
 	members     []*node
+	strangers   []*node // servers of other groups; see strangers_test.go
 	shards      int
+	serving     int      // the shards that have slots
 	keys        []string // one for each shard, and one more
 	began       time.Time
 	tokens      atomic.Int64
@@ -65,18 +74,25 @@ type world struct {
 	filtered  time.Time // when the last one ended
 	forced    bool      // an operator has accepted a loss of data
 	observations
+	holdings
 }
 
 func newWorld(seed uint64) *world {
 	r := rand.New(rand.NewPCG(seed, 0))
 	w := &world{topology: topologies[r.IntN(len(topologies))], sync: r.IntN(2) == 0, persistence: "none", rand: r,
-		net: newNetwork(seed), began: time.Now(), done: make(chan struct{}), observations: newObservations(), outages: map[string][]time.Duration{}}
+		net: newNetwork(seed), began: time.Now(), done: make(chan struct{}), observations: newObservations(), holdings: newHoldings(),
+		outages: map[string][]time.Duration{}}
 	w.settings = map[string]string{"replication-durability": map[bool]string{false: "async", true: "sync"}[w.sync]}
+	w.settings["failover-stall-timeout"] = strconv.FormatInt(stallTimeout.Milliseconds(), 10)
 	if w.settings["maxmemory"] = "16mb"; w.engine == config.Redis {
 		w.persistence = pick(r, "none", "snapshot", "snapshot", "everysec", "always")
 		w.saveDelay = pick(r, 0, 20*time.Millisecond, time.Second, 5*time.Second)
 		w.settings["save"], w.settings["rdbcompression"], w.settings["repl-backlog-size"] = "", "no", "64kb"
 		w.settings["databases"] = "1"
+		w.features = r.IntN(3) == 0 || w.grows
+	}
+	if w.tiered = r.IntN(6) == 0; w.tiered {
+		w.settings["maxmemory-policy"] = pick(r, "noeviction", "allkeys-lru")
 	}
 	switch w.persistence {
 	case "snapshot":
@@ -91,13 +107,13 @@ func newWorld(seed uint64) *world {
 		w.settings["group"], w.settings["group-secret"] = "g", "secret0"
 	}
 	for i, word := range strings.Fields(w.nodes) {
-		n := &node{w: w, name: "n" + strconv.Itoa(i), zone: word[:1], arbiter: word[1] == 'v', ip: "127.0.1." + strconv.Itoa(i+1), port: 7000 + i, disk: newDisk(),
+		n := &node{w: w, name: "n" + strconv.Itoa(i), zone: word[:1], arbiter: word[1] == 'v', ip: "127.0.1." + strconv.Itoa(i+1), port: 7000, disk: newDisk(),
 			promoted: make(chan struct{}, 1)}
 		if n.settings = map[string]string{"availability-zone": n.zone}; !n.arbiter {
 			n.shard = int(word[1] - '0')
 		}
 		if w.oneHost {
-			n.ip = "127.0.1.1"
+			n.ip, n.port = "127.0.1.1", 7000+i
 		}
 		w.members, w.shards = append(w.members, n), max(w.shards, n.shard+1)
 	}
@@ -106,7 +122,11 @@ func newWorld(seed uint64) *world {
 			w.keys = append(w.keys, key)
 		}
 	}
-	w.note("%s, %s, persistence %s, snapshots take %v", w.name, w.settings["replication-durability"], w.persistence, w.saveDelay)
+	if w.serving = w.shards; w.grows {
+		w.serving--
+	}
+	w.note("%s, %s, persistence %s, snapshots take %v, features %t, tier %q", w.name, w.settings["replication-durability"], w.persistence,
+		w.saveDelay, w.features, w.settings["maxmemory-policy"])
 	return w
 }
 
@@ -212,6 +232,7 @@ func (w *world) form() {
 	}
 	w.running.Go(w.observe)
 	w.settle()
+	w.populate()
 }
 
 func (w *world) formCluster() {
@@ -219,17 +240,24 @@ func (w *world) formCluster() {
 		n.start()
 	}
 	w.await(4, 10*time.Second, w.unready)
-	first := w.members[0]
 	for i, n := range w.members {
-		if n != first {
-			w.must(n, "CLUSTER", "MEET", first.ip, strconv.Itoa(first.port))
+		if n.shard < w.serving {
+			w.join(n)
 		}
-		if i < w.shards {
-			from, to := (i*core.SlotCount+w.shards-1)/w.shards, ((i+1)*core.SlotCount+w.shards-1)/w.shards
+		if i < w.serving {
+			from, to := (i*core.SlotCount+w.serving-1)/w.serving, ((i+1)*core.SlotCount+w.serving-1)/w.serving
 			w.must(n, "CLUSTER", "ADDSLOTSRANGE", strconv.Itoa(from), strconv.Itoa(to-1))
-		} else {
-			w.must(n, "CLUSTER", "REPLICATE", w.must(w.members[n.shard], "CLUSTER", "MYID"))
 		}
+	}
+}
+
+// join adds a node to a cluster that has had no failover. The first member of each shard is its primary.
+func (w *world) join(n *node) {
+	if first := w.members[0]; n != first {
+		w.must(n, "CLUSTER", "MEET", first.ip, strconv.Itoa(first.port))
+	}
+	if primary := w.members[n.shard]; n != primary {
+		w.must(n, "CLUSTER", "REPLICATE", w.must(primary, "CLUSTER", "MYID"))
 	}
 }
 
@@ -256,7 +284,7 @@ func (w *world) servers(shard int) []*node {
 
 // end stops the clients and all processes.
 func (w *world) end() {
-	for _, n := range w.members {
+	for _, n := range slices.Concat(w.members, w.strangers) {
 		if p := n.live(); p != nil && n.exit(p, false) && !p.stopping {
 			go p.close()
 		}
