@@ -317,9 +317,14 @@ var transientErrors = []string{"not joined yet", "joining one", "try again", "ch
 
 // retry repeats a command while it fails with a transient error.
 func (s *clusterView) retry(address string, words ...string) error {
+	return s.retryOn(transientErrors, address, words...)
+}
+
+// retryOn repeats a command while its error contains one of the texts.
+func (s *clusterView) retryOn(texts []string, address string, words ...string) error {
 	for begin := time.Now(); ; time.Sleep(createPollInterval) {
 		_, err := s.at(address, words...)
-		if err == nil || time.Since(begin) > clusterTimeout || !slices.ContainsFunc(transientErrors, func(text string) bool { return strings.Contains(err.Error(), text) }) {
+		if err == nil || time.Since(begin) > clusterTimeout || !slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(err.Error(), text) }) {
 			return err
 		}
 	}

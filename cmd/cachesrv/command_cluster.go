@@ -303,7 +303,7 @@ func (s *clusterView) remove(name string) error {
 		}
 	}
 	if !n.down {
-		if err := s.retry(n.address, "CLUSTER", "RESET"); err != nil {
+		if err := s.reset(n.address, len(n.slots) > 0); err != nil {
 			return err
 		}
 	}
@@ -315,6 +315,16 @@ func (s *clusterView) remove(name string) error {
 		s.say("Its %d slots are now unassigned: run cachesrv cluster rebalance to assign them, without data", len(n.slots))
 	}
 	return nil
+}
+
+// reset takes a node out of the cluster. One whose slots have just migrated may learn of that later than the node that
+// reported it, and refuses until then, because it still has their keys.
+func (s *clusterView) reset(address string, migrated bool) error {
+	texts := transientErrors
+	if migrated {
+		texts = slices.Concat(texts, []string{"containing keys"})
+	}
+	return s.retryOn(texts, address, "CLUSTER", "RESET")
 }
 
 // forget removes a node that is down. It tries each node in turn, because the lost node's replicas refuse. The seed
