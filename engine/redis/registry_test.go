@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"fmt"
 	"maps"
+	"net"
 	"strconv"
 	"strings"
 	"testing"
@@ -129,5 +130,24 @@ func TestExportNeedsAllKeys(t *testing.T) {
 		if got := f.do("CACHESRV", "STATE", "EXPORT", "tags", "0"); !strings.HasPrefix(got, "-NOPERM") {
 			t.Errorf("user %s gets %q", user, got)
 		}
+	}
+}
+
+func TestMigrateLeavesNoInvalidatedKey(t *testing.T) {
+	from, to := newRig(t, core.Options{Slots: true, Shards: 128}), newRig(t, core.Options{})
+	host, port, _ := net.SplitHostPort(to.listen())
+	var hidden core.Slots
+	hidden.Add(0, 0)
+	from.store.SetAside(&hidden) // the scan for prefixes waits meanwhile
+	f := from.client()
+	f.must("MSET", "stale:{a}", "1", "fresh:{a}", "2")
+	f.must("CACHESRV", "INVALIDATE-PREFIX", "stale:")
+	journal := &recordedWords{}
+	from.store.SetJournal(journal)
+	f.must("MIGRATE", host, port, "", "0", "60000", "KEYS", "stale:{a}", "fresh:{a}")
+	f.want(":0\r\n", "EXISTS", "stale:{a}", "fresh:{a}")
+	to.client().want("*1\r\n"+bulk("fresh:{a}"), "KEYS", "*")
+	if got := journal.stream; got != "DEL stale:{a}\nDEL fresh:{a}\n" {
+		t.Errorf("the journal has %s", got)
 	}
 }

@@ -49,6 +49,8 @@ type Aux struct {
 	FromOldShard func(sh OldShard) ([]Entry, error)
 	// Warm adds another shard's entry to this node's cache, for the transfer Warmed.
 	Warm func(s *Server, e Entry) error
+	// Deletes, which is optional, reports whether the state is about to delete a key. MIGRATE then does so in its place.
+	Deletes func(s *Server, db int, key []byte) bool
 	// Backlog returns the number of background writes that must reach the keys before the shard gives up its last slot,
 	// for the transfer Drained. inUse is false if there are none and no change can cause one.
 	Backlog func(s *Server) (writes int, inUse bool)

@@ -119,6 +119,9 @@ func cmdMIGRATE(c client) error {
 	if o.keys > 0 {
 		first = o.keys + 1
 	}
+	if !o.copy {
+		c.dropInvalidated()
+	}
 	var there []int // which of the keys are, by their place among c.keys
 	for i := range c.Keys {
 		if c.Read(i).Ok() {
@@ -232,7 +235,7 @@ func (c client) dropMigrated(there []int, taken []bool, first int) {
 			c.Server.Shards.KeyMigrated(c.Keys[0])
 		}
 		if c.Tx.Journalling() {
-			c.Record(words...)
+			c.Tell(words...)
 		}
 	}
 }

@@ -30,10 +30,10 @@ func Family() command.Family {
 		Digest: digestOfTags,
 	}, {
 		Name: "prefix-invalidations", Scope: command.OneShard, Entries: jobEntries,
-		Record:      record,
-		Field:       command.PrefixesField,
-		Journal:     []string{"cachesrv|invalidate-prefix", "cachesrv|prefix-done"},
-		NewShard:    command.Streamed,
+		Record:   record,
+		Field:    command.PrefixesField,
+		Journal:  []string{"cachesrv|invalidate-prefix", "cachesrv|prefix-done"},
+		NewShard: command.Streamed, Deletes: isInvalidated,
 		Copy:        command.AfterKeys,
 		NotCompared: "each server finishes them on its own, and then has the same keys",
 	}}}
@@ -52,6 +52,12 @@ func tagCommand(s *command.Server, db int, k core.Key) [][]byte {
 func digestOfTags(e command.Entry) string {
 	e.Create = slices.SortedFunc(slices.Values(e.Create[3:]), bytes.Compare)
 	return command.DigestOfCreate(e)
+}
+
+func isInvalidated(s *command.Server, db int, key []byte) bool {
+	return slices.ContainsFunc(command.StateOf[*state](s).prefixes.Jobs(), func(j *invalidation.Job) bool {
+		return j.DB == db && bytes.HasPrefix(key, j.Prefix)
+	})
 }
 
 func jobEntries(s *command.Server) (list []command.Entry) {
