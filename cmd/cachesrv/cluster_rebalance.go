@@ -82,6 +82,9 @@ func (s *clusterView) adopt() error {
 func (s *clusterView) shift(list []shift) error {
 	for _, one := range list {
 		s.say("Migrating %d slots from %s to %s", len(one.slots), one.from.address, one.to.address)
+		if s.hasReplica(one.from) && !s.hasReplica(one.to) {
+			s.say("Warning: %s has no replica, so it will hold the only copy of these slots", one.to.address)
+		}
 		words := append(append([]string{"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"}, ranges(one.slots)...), "NODE", one.to.id)
 		if err := s.retry(one.from.address, words...); err != nil {
 			return err
@@ -98,6 +101,10 @@ func (s *clusterView) shift(list []shift) error {
 	}
 	s.say("Done")
 	return nil
+}
+
+func (s *clusterView) hasReplica(primary *clusterNode) bool {
+	return slices.ContainsFunc(s.nodes, func(n *clusterNode) bool { return n.primaryID == primary.id })
 }
 
 // await waits until the source no longer owns a migration's slots.
