@@ -214,6 +214,20 @@ func TestStuckPrimaryFailsOver(t *testing.T) {
 	}
 }
 
+// TestUnrecordedWriteIsNotAcknowledged: SHUTDOWN aborts scripts without waiting for the writes that are running.
+func TestUnrecordedWriteIsNotAcknowledged(t *testing.T) {
+	p := newFaultyServer(t, "APPENDONLY=yes", "APPENDFSYNC=always")
+	stuck := p.send(request("EVAL", endless, "0"))
+	eventually(t, "the script is running", func() bool { return p.e.scripts.longest() > 0 })
+	p.e.repl.AbortScripts(0)
+	eventually(t, "the script has ended", func() bool { return p.e.scripts.longest() == 0 })
+	for _, w := range []*wire{p.send(request("SET", "k", "v")), stuck} {
+		if reply, err := w.r.ReadString('\n'); err == nil {
+			t.Errorf("a write that is not in the append-only file gets the reply %q", reply)
+		}
+	}
+}
+
 // TestStuckPrimaryFailsOverOnRequest also has a replica that may not be promoted at first.
 func TestStuckPrimaryFailsOverOnRequest(t *testing.T) {
 	g := newFaultyGroup(t, 2, "FAILOVER_STALL_TIMEOUT=0", "REPLICA_PRIORITY=0")

@@ -16,6 +16,8 @@ func (c *client) holdReplies() {
 	c.logged = c.e.repl.Changes.End()
 	if c.repl.Link == nil && c.e.repl.Group.Leases.Load() && !c.e.repl.Group.Leased() { // the process stalled, and another server may be the primary by now
 		c.conn.Kill(lateReply)
+	} else if c.repl.Link == nil && c.e.repl.Changes.Fenced() { // a shutdown does not wait for running writes before it aborts scripts
+		c.conn.Kill("the server is aborting a script, and has not recorded the write")
 	}
 	if c.e.data.Log() != nil || c.e.repl.Group.Synced() {
 		c.conn.HoldFor(c.logged)
