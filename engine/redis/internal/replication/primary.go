@@ -125,10 +125,10 @@ func (r *Primary) stopIfIdle() (ended bool) {
 	}
 	defer r.stream.Unlock()
 	r.Mu.Lock()
+	connected, recent := len(r.List) > 0, time.Since(r.emptySince) < ttl
+	r.Mu.Unlock() // before the group's state is read: the member takes Mu under its own lock
 	// Elections compare replication offsets, so recording continues while the group has another server.
-	busy := len(r.List) > 0 || r.mgr.Group.replicaCount() > 0 || time.Since(r.emptySince) < ttl && !r.mgr.Group.soleMember()
-	r.Mu.Unlock()
-	if busy {
+	if connected || r.mgr.Group.replicaCount() > 0 || recent && !r.mgr.Group.soleMember() {
 		return false
 	}
 	r.dropRetained()
