@@ -80,13 +80,11 @@ func (s *Membership) Holds(safe uint64) bool { return s.held.Load() > safe }
 func (s *Membership) RenewBy(ask func() time.Duration) {
 	s.renewing.Lock()
 	defer s.renewing.Unlock()
-	if ask != nil {
-		s.Grant(time.Time{})
-	}
 	if ask == nil {
 		s.renewal.Store(nil)
 		return
 	}
+	s.Grant(time.Time{})
 	s.renewal.Store(&ask)
 }
 
