@@ -59,7 +59,7 @@ func (ctl *controller) fault(c *records.Cache) string {
 			if m == nil {
 				continue
 			}
-			if status := m.info.GroupStatus; status != "" && status != groupmember.StatusOK && status != groupmember.StatusSyncing && status != records.ConditionIndexing {
+			if status := m.info.GroupStatus; status != "" && status != groupmember.StatusOK && status != groupmember.StatusSyncing && status != groupmember.StatusIndexing {
 				return fmt.Sprintf("node %s reports %s: %s", n.ID, status, m.info.GroupReason)
 			}
 			switch {
