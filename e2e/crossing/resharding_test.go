@@ -119,6 +119,47 @@ func TestKeyByKeyMigration(t *testing.T) {
 	})
 }
 
+// The target has no keys, so its scan is over long before that of the source.
+func TestInvalidationByPrefixOfKeysThatMigrate(t *testing.T) {
+	t.Parallel()
+	c := column{T: t}
+	old := c.cluster(1)[0]
+	added := c.addNode(old)
+	from, to := c.must(old, "CLUSTER", "MYID").Str, c.must(added, "CLUSTER", "MYID").Str
+	c.must(old, "DEBUG", "POPULATE", "500000")
+	var migrations string
+	tags := harness.ShardTags()
+	for _, tag := range tags {
+		slot := c.must(old, "CLUSTER", "KEYSLOT", tag).Str
+		c.must(old, "SET", "stale:"+tag, "value")
+		c.must(added, "CLUSTER", "SETSLOT", slot, "IMPORTING", from)
+		c.must(old, "CLUSTER", "SETSLOT", slot, "MIGRATING", to)
+		migrations += harness.Command("MIGRATE", "127.0.0.1", strconv.Itoa(added.Port), "stale:"+tag, "0", strconv.Itoa(int(harness.Patience.Milliseconds())))
+	}
+	idle := func(n *harness.Server) {
+		harness.Eventually(t, harness.Patience, "the invalidation has ended", func() (bool, string) {
+			jobs := c.must(n, "CACHESRV", "STATE", "EXPORT", "prefix-invalidations", "0").Elems[1]
+			return len(jobs.Elems) == 0, jobs.String()
+		})
+	}
+	conn := old.Dial(t)
+	conn.Ask(harness.Command("CACHESRV", "INVALIDATE-PREFIX", "stale:"), "+OK\r\n")
+	idle(added)
+	conn.Send(migrations)
+	for range tags {
+		if r := conn.Reply(); r.IsError() {
+			t.Fatal(r)
+		}
+	}
+	idle(old)
+	idle(added)
+	for _, n := range []*harness.Server{old, added} {
+		if left := c.must(n, "KEYS", "stale:*").Strings(); len(left) > 0 {
+			t.Errorf("%q have outlasted their invalidation on %s", left, n.Addr)
+		}
+	}
+}
+
 // No client reads anything before the old shards are gone, so the new ones cannot fetch what they lack.
 func TestReplacingAllShards(t *testing.T) {
 	inEveryVariant(t, func(c column) {

@@ -201,9 +201,12 @@ func (c client) sendKeys(m *migration, there []int, replace bool) (taken []bool,
 	if err == nil {
 		err = c.sendTags(m, there, refusals)
 	}
+	if err == nil && m.asking {
+		err = c.deleteInvalidated(m, there, refusals)
+	}
 	answered = err == nil
 	for n, refusal := range refusals {
-		taken = append(taken, refusal == "" && (answered || c.tagsOf(there[n]) == nil))
+		taken = append(taken, refusal == "" && (answered || c.tagsOf(there[n]) == nil && !c.invalidated(c.Keys[there[n]])))
 		if refusal == "" || err != nil {
 			continue
 		}

@@ -155,13 +155,19 @@ func cmdINVALIDATEPREFIX(c *command.Context) error {
 		return command.ReplyError("READONLY You can't write against a read only replica.")
 	}
 	s, words := command.StateOf[*state](c.Server), command.Scope("invalidate-prefix", db, args[0])
-	_, err = c.Broadcast(command.ShardCall{Words: words}, func() error {
+	start := func() error {
 		if err := s.start(db, args[0], !c.Tx.Replays(), func() { c.Tell(words...) }); err != nil {
 			return command.Errorf("TRYAGAIN %v", err)
 		}
 		c.Changed(1)
 		return nil
-	})
+	}
+	// MIGRATE can bring a key from a shard that has yet to start to one that has already finished. Once all have started,
+	// it deletes such keys, so a second round finds the rest.
+	others, err := c.Broadcast(command.ShardCall{Words: words}, start)
+	if err == nil && len(others) > 0 {
+		_, err = c.Broadcast(command.ShardCall{Words: words}, start)
+	}
 	if err == nil {
 		c.OK()
 	}
