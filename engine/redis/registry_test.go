@@ -39,6 +39,17 @@ func TestIncompleteStatePanics(t *testing.T) {
 	}
 }
 
+func TestSecondStateOfKeysPanics(t *testing.T) {
+	labels := *command.NewTable(families()).AuxNamed("tags")
+	labels.Name, labels.Field = "labels", "labels"
+	defer func() {
+		if text := fmt.Sprint(recover()); !strings.Contains(text, `state "labels"`) || !strings.Contains(text, "MIGRATE") {
+			t.Errorf("the table panics with %q", text)
+		}
+	}()
+	command.NewTable(append(families(), command.Family{Aux: []*command.Aux{&labels}}))
+}
+
 func (f *fake) parsed(words ...string) reply.Value {
 	f.rig.t.Helper()
 	text := f.must(words...)

@@ -208,6 +208,8 @@ func (a *Aux) problem(t *Table) string {
 		return "its Scope needs a Field"
 	case a.Record != nil && !a.Record.complete():
 		return "its Record is incomplete"
+	case perKey && (a.Record != nil || a.NewShard != 0) && (a.Name != "tags" || a.Field != TagsField):
+		return "snapshots and MIGRATE carry no state of a key but its tags; add it to both, and then to this check"
 	}
 	return ""
 }
