@@ -59,6 +59,25 @@ func TestMigrationNeedsTheTargetsReplica(t *testing.T) {
 	}
 }
 
+func TestMigrateAsUserWithoutWait(t *testing.T) {
+	g, _, to, replica := replicatedPair(t)
+	key := g.newKey()
+	count := func(n *harness.Server) string { return tell(t, n, "CLUSTER", "COUNTKEYSINSLOT", slot(key)) }
+	tell(t, to, "ACL", "SETUSER", "mover", "on", ">secret", "~*", "+select", "+restore-asking")
+	migrate := []any{"MIGRATE", "127.0.0.1", to.Port, key, 0, 60000, "AUTH2", "mover", "secret"}
+	g.open(key, to)
+
+	resume := stall(t, replica)
+	if _, err := ask(g.first, migrate...); err == nil || !strings.HasPrefix(err.Error(), "NOREPLICAS") || count(g.first) != "1" {
+		t.Fatalf("MIGRATE returns %v, and the source has %s keys", err, count(g.first))
+	}
+	resume()
+	to.AwaitInfo(t, "group_heirs", "1")
+	if got := tell(t, g.first, migrate...); got != "OK" || count(replica) != "1" {
+		t.Fatalf("MIGRATE returns %q, and the target's replica has %s keys", got, count(replica))
+	}
+}
+
 func TestMigrateNeedsTheReplicasOfBothSides(t *testing.T) {
 	g, own, to, replica := replicatedPair(t)
 	key := g.newKey()

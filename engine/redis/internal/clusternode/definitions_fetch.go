@@ -29,6 +29,8 @@ const (
 	probeAction = "probe" // succeeds if the node adopts definitions
 	adoptAction = "adopt" // slot: adopt those of its owner, because you are about to get it
 	listAction  = "list"  // fingerprints [caches]: return yours, without the commands of those with these fingerprints
+
+	secureAction = "secure" // source term: wait until your replicas have the keys that this node has sent you in this term
 )
 
 const (
@@ -93,6 +95,8 @@ func (n *Node) serveDefinitions(words [][]byte) ([]byte, error) {
 		return nil, n.adoptForSlot(slot)
 	case action == listAction && len(args) >= 1:
 		return n.encodeDefinitions(args[0], len(args) > 1)
+	case action == secureAction && len(args) == 2:
+		return nil, n.secureKeys(string(args[0]), string(args[1]))
 	}
 	return nil, command.ErrSyntax
 }

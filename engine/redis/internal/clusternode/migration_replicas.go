@@ -146,6 +146,37 @@ func (n shard) TargetReplicas(slot int, host, port string) (int, error) {
 	return len(needed), err
 }
 
+var (
+	errTargetReplaced = errors.New("the target's primary has changed")
+	errWaitRefused    = errors.New("the target runs an earlier release, and its user may not run WAIT")
+)
+
+// TargetWait implements command.Shards.
+func (n shard) TargetWait(slot int, host, port string) func() error {
+	to := n.Routes.Load().migrationTarget(slot, host, port)
+	return func() error {
+		if to == nil {
+			return errTargetReplaced
+		}
+		_, old, err := n.callDefinitions(to, secureAction, []byte(n.self()), strconv.AppendUint(nil, to.Group.Term, 10))
+		if old {
+			return errWaitRefused
+		}
+		return err
+	}
+}
+
+// secureKeys is the target's side of TargetWait. The keys went to this node only if it has led the shard throughout.
+func (n *Node) secureKeys(source, term string) error {
+	if err := n.awaitReplicas(source, command.ReplicaPause, nil); err != nil {
+		return err
+	}
+	if r := n.Routes.Load(); !r.IsPrimary || strconv.FormatUint(r.Shard.Group.Term, 10) != term || !n.repl.Group.Leased() {
+		return errTargetReplaced
+	}
+	return nil
+}
+
 // migrationTarget returns the shard to which MIGRATE sends keys of a slot, or nil. A client may know its primary by any
 // name, so the slot's state decides unless the address is a known one.
 func (r *Routes) migrationTarget(slot int, host, port string) *cluster.Shard {

@@ -34,6 +34,9 @@ type Shards interface {
 	// TargetReplicas returns how many replicas of the node at an address must have the keys that MIGRATE sends it from a
 	// slot, or why they cannot get them now.
 	TargetReplicas(slot int, host, port string) (int, error)
+	// TargetWait is called before MIGRATE sends its keys. The result waits for the target's replicas through the control
+	// port, for a user who may not run WAIT there.
+	TargetWait(slot int, host, port string) (wait func() error)
 	// KeyMigrated reports that the current MIGRATE deletes keys of a slot, such as k, which is locked.
 	KeyMigrated(k core.Key)
 	// Scatter starts an Engine.Call on the primaries of the other shards. gather, which must be called outside of the

@@ -30,6 +30,8 @@ type migrateOptions struct {
 	copy, replace bool
 	to            Target
 	keys          int // position of KEYS, 0 without
+
+	waitInCluster func() error // see command.Shards.TargetWait
 }
 
 // parse reads what follows the timeout, and marks the secrets in it. It goes on behind a mistake, for there may be a password further on.
@@ -133,7 +135,7 @@ func cmdMIGRATE(c client) error {
 		return nil
 	}
 	o.to.Host, o.to.Port = string(c.Args[1]), string(c.Args[2])
-	if _, err := c.neededReplicas(&o); err != nil {
+	if err := c.prepareWait(&o); err != nil {
 		return err
 	}
 	m, err := c.owner.MigratePool().migrateTo(o.to, db, time.Duration(timeout)*time.Millisecond)

@@ -31,6 +31,15 @@ func (c client) neededReplicas(o *migrateOptions) (int, error) {
 	return n, nil
 }
 
+// prepareWait fails if the keys cannot be replicated on the target now. Otherwise it sets o.waitInCluster.
+func (c client) prepareWait(o *migrateOptions) error {
+	_, err := c.neededReplicas(o)
+	if err == nil && c.Server.Shards != nil {
+		o.waitInCluster = c.Server.Shards.TargetWait(c.Keys[0].Slot(), o.to.Host, o.to.Port)
+	}
+	return err
+}
+
 // secure waits for the target's replicas. If they do not get the keys that it has taken, those are withdrawn and no longer
 // count as taken. answered is as for sendKeys, before and after.
 func (c client) secure(m *migration, o *migrateOptions, there []int, taken []bool, answered bool) (bool, error) {
@@ -65,6 +74,11 @@ func (c client) awaitReplicas(m *migration, o *migrateOptions) (answered bool, e
 			return false, errMigrateRead
 		}
 		switch acked, err := strconv.Atoi(strings.TrimPrefix(reply, ":")); {
+		case strings.HasPrefix(reply, "-NOPERM"):
+			if err := o.waitInCluster(); err != nil {
+				return true, errUnreplicated(err)
+			}
+			return true, nil
 		case err != nil:
 			return true, errUnreplicated("the target refuses WAIT: " + reply[1:])
 		case acked >= needed:
