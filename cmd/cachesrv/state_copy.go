@@ -100,12 +100,12 @@ func (s *stateCopy) readSource(ctx context.Context, final bool) ([]redis.StateEn
 	byState, digests := map[string][]redis.StateEntry{}, map[stateID]string{}
 	for _, l := range s.from.nodes {
 		n := s.from.states[l]
-		if n.denied != nil {
-			s.lose("any state", "%s refuses CACHESRV STATE, so it may have state that was not found: %v", l.address, n.denied)
-		}
 		shown, err := n.read(ctx, func(k redis.StateKind) bool { return final || k.Scope != scopeShard }, final)
 		if err != nil {
 			return nil, err
+		}
+		if shown.unsure {
+			s.lose("any state", "%s refuses CACHESRV STATE, so it may have state that was not found: %v", l.address, n.denied)
 		}
 		for state, why := range shown.hidden {
 			s.lose(state, "the source does not show them: %v", why)

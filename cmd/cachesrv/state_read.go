@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -105,6 +106,7 @@ func replyFields(reply any) map[string]string {
 type shownState struct {
 	entries []redis.StateEntry
 	hidden  map[string]error // the states that it may have and does not show
+	unsure  bool             // it may also have others
 }
 
 // read returns the wanted states. Unless final is set, it may omit work in progress.
@@ -113,6 +115,9 @@ func (n *stateNode) read(ctx context.Context, wanted func(redis.StateKind) bool,
 	kinds := slices.DeleteFunc(slices.Clone(n.kinds), func(k redis.StateKind) bool { return k.Scope == scopeKey || !wanted(k) })
 	if !n.registry {
 		err := n.readWithoutRegistry(ctx, kinds, final, &shown)
+		if err == nil && n.denied != nil {
+			err = n.checkInUse(wanted, final, &shown)
+		}
 		return shown, err
 	}
 	for _, kind := range kinds {
@@ -128,6 +133,33 @@ func (n *stateNode) read(ctx context.Context, wanted func(redis.StateKind) bool,
 		}
 	}
 	return shown, nil
+}
+
+// checkInUse corrects what a node that denies its registry has shown by other means: exactly the states that INFO names as in use
+// and that were not found are hidden. Without that field, as behind a gateway, any state may be.
+func (n *stateNode) checkInUse(wanted func(redis.StateKind) bool, final bool, shown *shownState) error {
+	field, err := infoField(n.clusterLink, "debug", "state_in_use")
+	if shown.unsure = field == ""; shown.unsure {
+		return err
+	}
+	names := slices.DeleteFunc(strings.Split(field, ","), func(name string) bool { return name == "none" })
+	maps.DeleteFunc(shown.hidden, func(name string, _ error) bool { return !slices.Contains(names, name) })
+	ofKeys := false
+	for _, name := range names {
+		kind := redis.StateKind{Name: name} // of a later release, unless it is found
+		if i := slices.IndexFunc(n.kinds, func(k redis.StateKind) bool { return k.Name == name }); i >= 0 {
+			kind = n.kinds[i]
+		}
+		if kind.Scope == scopeKey {
+			ofKeys = true
+		} else if wanted(kind) && countOf(shown.entries, name) == 0 && shown.hidden[name] == nil {
+			shown.hidden[name] = n.denied
+		}
+	}
+	if final && !ofKeys {
+		n.keysErr = nil
+	}
+	return nil
 }
 
 // export calls f with the pages of a state. db matters only for the state of keys.

@@ -94,8 +94,7 @@ func TestCopyWithoutTheRegistry(t *testing.T) {
 	fillState(t, a)
 	runAll(t, a, "ACL SETUSER reader on >secret ~* &* +@all -cachesrv|state")
 	source := "redis://reader:secret@" + from.Addr
-	runCopy(t, false, "refuses CACHESRV STATE", source, to.Addr)
-	runCopy(t, true, "Warning", "--allow-loss", source, to.Addr)
+	runCopy(t, true, "no differences", source, to.Addr)
 	sameState(t, from, to)
 
 	runAll(t, a, "SELECT 5", "SET log text", "SET cart:1 x", "DEL cart:1") // the event stays pending
@@ -105,5 +104,28 @@ func TestCopyWithoutTheRegistry(t *testing.T) {
 	out := runCopy(t, false, "indexes: the source does not show them", source, harness.Redis(t).Addr)
 	if !strings.Contains(out, "event-rules: the source does not show them") || strings.Contains(out, "functions:") {
 		t.Error(out)
+	}
+}
+
+// A user without administrative commands can copy a server unless that has state which the user cannot read.
+func TestCopyAsRestrictedUser(t *testing.T) {
+	t.Parallel()
+	from, to := harness.Redis(t), harness.Redis(t)
+	a, source := from.Dial(t), "redis://reader:secret@"+from.Addr
+	runAll(t, a, "ACL SETUSER reader on >secret ~* &* +@read +@connection +info +function|list -cachesrv", "SET k v")
+	a.Do("FUNCTION", "LOAD", copiedLibrary)
+	a.Do("SCRIPT", "LOAD", "return 1")
+	runCopy(t, true, "1 keys and 1 function libraries: no differences", source, to.Addr)
+
+	for _, c := range []struct{ create, remove, named string }{
+		{"CACHESRV QUOTA SET shop PREFIX shop: MAXMEMORY 1mb", "CACHESRV QUOTA DEL shop", "quotas"},
+		{"FT.CREATE docs SCHEMA title TEXT", "FT.DROPINDEX docs", "indexes"},
+		{"CACHESRV TAG k a", "DEL k", "the state of keys"},
+	} {
+		runAll(t, a, c.create)
+		if out := runCopy(t, false, c.named+": the source does not show", "--existing=replace", source, to.Addr); strings.Count(out, "does not show") != 1 {
+			t.Errorf("state that the source does not have is named:\n%s", out)
+		}
+		runAll(t, a, c.remove)
 	}
 }

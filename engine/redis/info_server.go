@@ -184,6 +184,7 @@ var debugRows = []infoRow{
 	stat.Text("eventloop_duration_max", zero),
 	stat.Text("eventloop_cmd_per_cycle_max", zero),
 	stat.Gauge("go_goroutines", "Goroutines.", "", func(*reading) any { return runtime.NumGoroutine() }),
+	stat.Text("state_in_use", func(r *reading) any { return r.e.statesInUse() }),
 }
 
 // beyondRows appear only in the metrics.

@@ -1,13 +1,15 @@
-// The registry of state for the tools that work on RDB files: restoring into other shards, and reading a server that has no
-// CACHESRV STATE.
+// The registry of state for the tools that do without CACHESRV STATE: restoring into other shards, and reading a server that
+// lacks or refuses it.
 
 package redis
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"strconv"
+	"strings"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -42,6 +44,22 @@ func StateKinds() (kinds []StateKind) {
 		kinds = append(kinds, StateKind{Name: aux.Name, Scope: string(aux.Scope), Phase: string(aux.Copy), Compared: aux.Digest != nil, Probe: aux.Probe})
 	}
 	return kinds
+}
+
+// statesInUse names the states that have entries, except caches, or is "none". It tells a user who may not run CACHESRV STATE
+// whether a copy misses anything.
+func (e *Engine) statesInUse() string {
+	var names []string
+	for aux := range e.shared.Table.EachAux {
+		used := aux.Scope != command.PerKey && aux.NewShard != command.Warmed && len(aux.Entries(&e.shared)) > 0
+		for db := 0; aux.Scope == command.PerKey && db < e.store.Databases() && !used; db++ {
+			used = aux.InUse(&e.shared, db)
+		}
+		if used {
+			names = append(names, aux.Name)
+		}
+	}
+	return cmp.Or(strings.Join(names, ","), "none")
 }
 
 // NewDealer is rdb.NewDealer for files that keep all registered state: that of a key goes with the key.
