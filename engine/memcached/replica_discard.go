@@ -20,6 +20,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/vfs"
 	"github.com/cachesrv/cachesrv/engine/changelog"
+	"github.com/cachesrv/cachesrv/engine/internal/invalidation"
 )
 
 const discardedCopies = "repl-discarded-copies"
@@ -74,7 +75,7 @@ func (r *replica) trySaveUnique(ctx context.Context, primary lineage) error {
 	}
 	now := e.server.Load().System().Now().UTC().Format("20060102-150405")
 	name := filepath.Join(dir, fmt.Sprintf("%s%04d-%s.txt", prefix, number, now))
-	if err := d.save(ctx, e.store, filepath.Join(dir, "temp-"+prefix+"items.txt"), name); err != nil {
+	if err := d.save(ctx, e, filepath.Join(dir, "temp-"+prefix+"items.txt"), name); err != nil {
 		return err
 	}
 	d.savedAt = at
@@ -110,12 +111,12 @@ func (d *discards) list(dir, prefix string) (copies []discardedFile, err error) 
 }
 
 // save writes all items durably. The temporary file always has the same name, so a crash leaves at most one.
-func (d *discards) save(ctx context.Context, store *core.Store, temp, name string) error {
+func (d *discards) save(ctx context.Context, e *Engine, temp, name string) error {
 	f, err := d.files.Open(temp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC|vfs.Passing, 0o600)
 	if err != nil {
 		return err
 	}
-	if err = writeItems(ctx, store, f); err == nil {
+	if err = e.writeItems(ctx, f); err == nil {
 		err = f.Sync()
 	}
 	if err = errors.Join(err, f.Close()); err == nil {
@@ -132,21 +133,26 @@ func (d *discards) save(ctx context.Context, store *core.Store, temp, name strin
 	return nil
 }
 
-// writeItems writes every item as a command of the text protocol. It never writes under a lock of the store.
-func writeItems(ctx context.Context, store *core.Store, to io.Writer) error {
+// writeItems writes every item and its tags as commands of the text protocol. It never writes under a lock of the store.
+func (e *Engine) writeItems(ctx context.Context, to io.Writer) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var mu sync.Mutex // guards out
 	var out []byte
-	walk, err := store.Snapshot(nil, func(_ int, it core.Item) error {
+	var tags *invalidation.Capture
+	walk, err := e.store.Snapshot(func() { tags = e.invalidator.tags.Capture(nil) }, func(_ int, it core.Item) error {
 		mu.Lock()
 		defer mu.Unlock()
 		out = appendSet(out, it)
+		for _, tag := range tags.Take(0, it.Name()) { // a line for each, since all of them may exceed the limit of one
+			out = fmt.Appendf(out, "tag %s %s noreply\r\n", it.Name(), tag)
+		}
 		return nil
 	})
 	if err != nil {
 		return err
 	}
+	defer tags.Release()
 	write := func(atLeast int) {
 		var b []byte
 		mu.Lock()
