@@ -95,6 +95,17 @@ func serve(s *config.Settings, log hclog.Logger, p process) error {
 	watching, unwatch := context.WithCancel(context.Background())
 	defer unwatch()
 	watchMemory(watching, s, log)
+	if !s.Bool("cluster-enabled") && s.Get("group") == "" {
+		ended := make(chan struct{})
+		engine.Go("readiness", log, func() {
+			defer close(ended)
+			logReadiness(watching, notReady(personality), log)
+		})
+		defer func() { // it reads the store, which is closed next
+			unwatch()
+			<-ended
+		}()
+	}
 	log.Info("Server initialized")
 	err = runServer(s, server, personality, log, p, systemd)
 	clean = err == nil
