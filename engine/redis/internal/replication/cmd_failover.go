@@ -174,6 +174,10 @@ func (mgr *Manager) runFailover(w failoverOptions) {
 	defer h.end()
 	mgr.pauseWrites(true)
 	defer mgr.pauseWrites(false)
+	if why := mgr.awaitRunningWrites(w.timeout); why != "" {
+		mgr.log.Warn("Failover aborted", "reason", why)
+		return
+	}
 	defer mgr.Changes.Hush(changelog.HandingOver, false)
 	mgr.log.Info("FAILOVER requested: writes are paused until a replica has caught up", "replica", w.targetName())
 	target, why := mgr.awaitCandidate(w)
@@ -270,12 +274,31 @@ func (mgr *Manager) awaitCandidate(w failoverOptions) (l *ReplicaLink, why strin
 	}
 }
 
-// pauseWrites pauses or resumes all changes to the data, including expiry and the stream of another region. After a
-// pause, it returns once running writes have finished.
+// pauseWrites pauses or resumes all changes to the data, including expiry and the stream of another region. It does not
+// wait for writes that are running.
 func (mgr *Manager) pauseWrites(on bool) {
 	mgr.Global.suspend(on)
-	if mgr.host.PauseWrites(on); !on {
-		return
+	mgr.host.PauseWrites(on)
+}
+
+// awaitRunningWrites waits for the commands that began before the pause, or returns why it has given up. One of them may be a
+// script that never ends, and a FAILOVER that waits for it keeps the service from replacing this server.
+func (mgr *Manager) awaitRunningWrites(timeout time.Duration) (why string) {
+	drained := make(chan struct{})
+	engine.Go("wait for running commands", mgr.log, func() { // ends with the command, at the latest when a shutdown aborts it
+		defer close(drained)
+		mgr.shared.Drain()
+	})
+	var timedOut <-chan time.Time
+	if timeout > 0 {
+		timedOut = time.After(max(timeout, scriptGrace)) // a short timeout is meant for the replica
 	}
-	mgr.shared.Drain()
+	select {
+	case <-drained:
+		return ""
+	case why = <-mgr.Primary.Failover.abort:
+		return why
+	case <-timedOut:
+		return "A running command did not end before timeout"
+	}
 }

@@ -72,8 +72,7 @@ func (mgr *Manager) HandOver(to string, timeout time.Duration, force func() erro
 	if mgr.Replica.IsHead() { // suspending its link needs the store, and its scripts only read
 		mgr.host.AbortScripts(scriptGrace, nil)
 	}
-	mgr.Global.suspend(true)
-	mgr.host.PauseWrites(true)
+	mgr.pauseWrites(true)
 	defer mgr.pauseWrites(false)
 	drained := mgr.Conditions.AwaitStore(func(name string, f func()) { engine.Go(name, mgr.log, f) }, mgr.shared.Drain)
 	defer mgr.Changes.Hush(changelog.HandingOver, false)
