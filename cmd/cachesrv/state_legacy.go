@@ -11,6 +11,7 @@ import (
 	"io"
 	"net"
 	"slices"
+	"strings"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -105,7 +106,7 @@ func (n *stateNode) probe(kinds []redis.StateKind, hidden map[string]error) (map
 				return nil, err
 			}
 			if refused != nil {
-				if db == 0 && !isUnknown(refused) && !n.reportsNoIndexes() {
+				if db == 0 && !lacksFeature(refused) && !n.reportsNoIndexes() {
 					hidden[kind.Name] = refused
 				}
 				break
@@ -116,6 +117,11 @@ func (n *stateNode) probe(kinds []redis.StateKind, hidden map[string]error) (map
 		}
 	}
 	return counts, nil
+}
+
+// lacksFeature reports whether a refused probe means that no client can have created the state. A serverless cache has no quotas.
+func lacksFeature(refused error) bool {
+	return isUnknown(refused) || strings.HasSuffix(refused.Error(), "is not supported by a serverless cache")
 }
 
 // reportsNoIndexes lets a user who may not list the indexes of Redis 8 copy a server that has none.
