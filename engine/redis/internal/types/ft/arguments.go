@@ -26,14 +26,6 @@ func toStrings(words [][]byte) []string {
 	return list
 }
 
-func toWords(list ...string) [][]byte {
-	words := make([][]byte, len(list))
-	for i, s := range list {
-		words[i] = []byte(s)
-	}
-	return words
-}
-
 // upper converts a keyword to upper case. It leaves long words alone, which are values.
 func upper(s string) string {
 	if len(s) > 32 {

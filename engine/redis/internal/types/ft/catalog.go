@@ -262,7 +262,7 @@ func (s *state) expire(e *entry) {
 		if wasReplica = isReplica; e.timeLeft() > 0 {
 			continue
 		}
-		if _, err := s.server.Engine.Call("", nil, toWords("FT._DROPINDEXIFX", e.def.Name, ifIdle)); err != nil {
+		if _, err := s.server.Engine.Call("", nil, command.Words("FT._DROPINDEXIFX", e.def.Name, ifIdle)); err != nil {
 			s.server.Log.Debug("A temporary index cannot be dropped now", "index", e.def.Name, "error", err)
 			wasReplica = true // a node without a primary or a lease refuses too, and its clients may be elsewhere
 		}

@@ -60,7 +60,7 @@ func (r *request) call(c command.ShardCall) (wait func() ([][]byte, error)) {
 		return func() ([][]byte, error) { return nil, errInTransaction }
 	}
 	if c.User, _ = r.client().KeyRights(r.Cmd.Flags&command.Write != 0); c.User != "" {
-		c.Origin = toWords(r.Cmd.Full, string(r.Args[min(1, len(r.Args)-1)]))
+		c.Origin = command.Words(r.Cmd.Full, string(r.Args[min(1, len(r.Args)-1)]))
 	}
 	gather := r.Server.Shards.Scatter(c)
 	return func() (replies [][]byte, err error) {
@@ -120,7 +120,7 @@ func (r *request) forwarded(q *queryArguments) [][]byte {
 	if !r.coordinates() {
 		return nil
 	}
-	return append(slices.Clone(q.words), toWords("DIALECT", strconv.Itoa(q.options.Dialect), "SCORER", index.Scorers[q.scorer],
+	return append(slices.Clone(q.words), command.Words("DIALECT", strconv.Itoa(q.options.Dialect), "SCORER", index.Scorers[q.scorer],
 		"TIMEOUT", strconv.FormatInt(q.timeout.Milliseconds(), 10))...)
 }
 
@@ -167,7 +167,7 @@ func (r *request) reconcile(name string) error {
 	if e := r.catalog.Load().find(name); e != nil {
 		name = e.def.Name
 	}
-	reports, err := askAll[report](r, toWords("FT.INFO", name))
+	reports, err := askAll[report](r, command.Words("FT.INFO", name))
 	if err != nil {
 		return err
 	}
@@ -187,10 +187,10 @@ func (r *request) reconcile(name string) error {
 		}
 		return command.ReplyError("TRYAGAIN the index is being dropped, or a shard has missed its FT.DROPINDEX")
 	}
-	changes := [][][]byte{toWords(append([]string{"FT._CREATEIFNX"}, best.Words...)...)}
+	changes := [][][]byte{command.Words(append([]string{"FT._CREATEIFNX"}, best.Words...)...)}
 	for _, alias := range best.Aliases {
 		if !slices.Contains(dropped, alias) {
-			changes = append(changes, toWords("FT._ALIASADDIFNX", alias, best.Words[0]))
+			changes = append(changes, command.Words("FT._ALIASADDIFNX", alias, best.Words[0]))
 		}
 	}
 	for _, words := range changes {

@@ -101,7 +101,7 @@ func cmdINFO(r *request) error {
 
 // otherReports asks the other shards, after giving the definition to those that lack it.
 func (r *request) otherReports(e *entry) ([]report, error) {
-	words := toWords("FT.INFO", e.def.Name)
+	words := command.Words("FT.INFO", e.def.Name)
 	reports, err := askAll[report](r, words)
 	if !slices.ContainsFunc(reports, func(other report) bool { return !slices.Equal(other.Words, e.words) }) {
 		return reports, err

@@ -37,14 +37,14 @@ func (r *request) modify(f func(c *catalog) error) (err error) {
 func (r *request) record(words ...string) {
 	r.Changed(1)
 	if r.Tell(); r.Tx.Journalling() {
-		r.Tell(toWords(words...)...)
+		r.Tell(command.Words(words...)...)
 	}
 }
 
 // finish replies to a change that is made here, and first has the other shards run words.
 func (r *request) finish(err error, words ...string) error {
 	if err == nil && r.coordinates() {
-		_, err = r.broadcast(toWords(words...))
+		_, err = r.broadcast(command.Words(words...))
 	}
 	if err == nil {
 		r.OK()
@@ -260,7 +260,7 @@ func (r *request) drop(deletes bool, missing error) error {
 		return nil
 	}
 	if err == nil && r.coordinates() { // also if this shard lacks it, so that a failed drop can be repeated
-		words := toWords("FT._DROPINDEXIFX", name)
+		words := command.Words("FT._DROPINDEXIFX", name)
 		if deletes {
 			words = append(words, []byte("DD"))
 		}
@@ -429,7 +429,7 @@ func cmdLIST(r *request) error {
 		return r.answer(names)
 	}
 	if r.coordinates() && !r.Tx.Alone() { // a shard that has just joined has no definitions yet
-		others, err := askAll[[]string](r, toWords("FT._LIST"))
+		others, err := askAll[[]string](r, command.Words("FT._LIST"))
 		if err != nil {
 			return err
 		}

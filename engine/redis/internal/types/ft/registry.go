@@ -45,7 +45,7 @@ func indexEntries(server *command.Server) (list []command.Entry) {
 // indexEntry takes the arguments of FT.CREATE.
 func indexEntry(words []string) command.Entry {
 	return command.Entry{Name: words[0],
-		Create: toWords(append([]string{"FT._CREATEIFNX"}, words...)...), Remove: toWords("FT._DROPINDEXIFX", words[0], forceKeep)}
+		Create: command.Words(append([]string{"FT._CREATEIFNX"}, words...)...), Remove: command.Words("FT._DROPINDEXIFX", words[0], forceKeep)}
 }
 
 func aliasEntries(server *command.Server) (list []command.Entry) {
@@ -57,7 +57,7 @@ func aliasEntries(server *command.Server) (list []command.Entry) {
 }
 
 func aliasEntry(alias, index string) command.Entry {
-	return command.Entry{Name: alias, Create: toWords("FT.ALIASUPDATE", alias, index), Remove: toWords("FT._ALIASDELIFX", alias)}
+	return command.Entry{Name: alias, Create: command.Words("FT.ALIASUPDATE", alias, index), Remove: command.Words("FT._ALIASDELIFX", alias)}
 }
 
 func oldIndexes(sh command.OldShard) (list []command.Entry, err error) {
