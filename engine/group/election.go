@@ -83,6 +83,7 @@ type received struct {
 // How long an election waits for servers that have not reported and might have more data, from the first claim on.
 const (
 	awaitEqual = 150 * time.Millisecond // it is unlikely that they have more
+	awaitJoin  = time.Second            // the primary has restarted, and is about to join
 	awaitAny   = 3 * time.Second        // they may well have more
 	awaitBest  = 10 * time.Second       // the primary has restarted, and an in-sync replica is missing
 )
@@ -181,7 +182,7 @@ func (e *Election) Decide(now time.Duration, s *State, seen *Sighting) Outcome {
 		return Outcome{Blocked: why}
 	case best.Passive:
 		return Outcome{Await: best.ID}
-	case now-e.since < b.patience(best, now < e.starting):
+	case now-e.since < b.patience(best, now < e.starting), now-e.since < awaitJoin && b.primaryReturns(best):
 		return Outcome{}
 	}
 	return Outcome{Change: b.promotion(best)}
@@ -283,20 +284,33 @@ func (b *ballot) objection(c *Claim) string {
 	if p == nil {
 		return ""
 	}
-	sightings, witnessed := []*Sighting{b.seen}, b.current(c)
-	for _, o := range b.claims {
-		sightings = append(sightings, o.Seen)
-	}
-	for _, seen := range sightings {
-		if seen != nil && seen.Stop.concerns(p, b.s.Term) && !c.has(&seen.Stop.Position) {
+	witnessed := b.current(c)
+	for _, seen := range b.sightings() {
+		if seen.Stop.concerns(p, b.s.Term) && !c.has(&seen.Stop.Position) {
 			return fmt.Sprintf("the primary %s was stopped with writes that no candidate has; waiting for it", p.name())
 		}
-		witnessed = witnessed || seen != nil && (seen.Boot == p.Boot || p.Boot == "")
+		witnessed = witnessed || seen.Boot == p.Boot || p.Boot == ""
 	}
 	if !witnessed && b.s.Level > 0 { // it may have been stopped last, when no member was left to notify
 		return fmt.Sprintf("the primary %s has not been seen since the other members started, and may have newer writes; waiting for it", p.name())
 	}
 	return ""
+}
+
+// sightings returns what the leader and the claimants have seen of the former primary.
+func (b *ballot) sightings() []*Sighting {
+	list := []*Sighting{b.seen}
+	for _, c := range b.claims {
+		list = append(list, c.Seen)
+	}
+	return slices.DeleteFunc(list, func(s *Sighting) bool { return s == nil })
+}
+
+// primaryReturns reports whether a new process of the primary has been seen, which has not joined yet and whose disk may
+// have acknowledged writes that c lacks.
+func (b *ballot) primaryReturns(c *Claim) bool {
+	p := b.s.Find(b.s.Primary)
+	return p != nil && !c.Sync && slices.ContainsFunc(b.sightings(), func(s *Sighting) bool { return s.Boot != "" && s.Boot != p.Boot })
 }
 
 // patience is how long servers without a report are waited for before c is promoted.

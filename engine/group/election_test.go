@@ -129,6 +129,19 @@ func TestAnElectionWaitsForServersThatMayHaveMore(t *testing.T) {
 	}
 }
 
+func TestAnElectionWaitsForAPrimaryThatHasRestarted(t *testing.T) {
+	s := &State{Term: 3, Level: Level, Primary: "p", Members: []Member{{ID: "p", Boot: "old", Port: 1, Synced: 3}, {ID: "a", Port: 2, Synced: 3, InStep: true}}}
+	for _, c := range []struct {
+		boot        string
+		sync, waits bool
+	}{{"old", false, false}, {"new", false, true}, {"new", true, false}} {
+		out, after := decide(s, &Sighting{Boot: c.boot}, at("a", "h", 5, func(claim *Claim) { claim.Sync = c.sync }))
+		if out.Change == nil || (after > 0) != c.waits || after > awaitJoin+awaitEqual {
+			t.Errorf("%+v: %+v after %v", c, out, after)
+		}
+	}
+}
+
 func TestTheWaitStartsWhenAnElectionIsNoLongerBlocked(t *testing.T) {
 	s := &State{Term: 3, Level: Level, Last: "p", Members: []Member{{ID: "p", Port: 1, Synced: 3}, {ID: "a", Port: 2, Synced: 3}, {ID: "b", Port: 3, Synced: 3}}}
 	e, term := &Election{}, func(c *Claim) { c.Term = 3 }
