@@ -65,7 +65,10 @@ func (w *world) connect(n *node) (*session, error) {
 		return nil, err
 	}
 	s := &session{conn: c.(*conn), in: bufio.NewReaderSize(c, 512), memcached: w.engine == config.Memcached && !n.arbiter}
-	s.process = s.conn.peer.process
+	if s.process = s.conn.peer.process; s.process.node != n {
+		s.conn.Close()
+		return nil, errors.New(s.process.node.name + " has got the address of " + n.name)
+	}
 	if w.cluster {
 		if _, err := s.do(time.Second, "AUTH", s.process.settings.Get("requirepass")); err != nil {
 			s.conn.Close()

@@ -3,6 +3,7 @@
 package simulation
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -66,6 +67,14 @@ func (w *world) grow() (planned bool) {
 	time.Sleep(w.gap())
 	end()
 	w.settle()
+	w.await(4, 15*time.Second, func() string {
+		list, err := w.command(w.primary(0), "CLUSTER", "GETSLOTMIGRATIONS")
+		ended := strings.Count(list, "state success") + strings.Count(list, "state failed") + strings.Count(list, "state cancelled")
+		if err != nil || ended < strings.Count(list, " state ") {
+			return fmt.Sprintf("the migration has not ended: %s, %v", list, err)
+		}
+		return ""
+	})
 	w.serving++
 	since := time.Now()
 	w.migrateKey(last, 0, last) // the fault may have cancelled the first attempt
