@@ -56,19 +56,20 @@ type Gateway struct {
 	holdLimit    time.Duration // how long a request may be retried
 	quietTime    time.Duration // how long a connection must be quiet before a drain closes it
 
-	settings  atomic.Pointer[activeSettings]
-	loads     atomic.Int64
-	topology  atomic.Pointer[topology] // never nil
-	refresher refresher
-	scripts   scriptList
-	scanMarks scanMarks
-	penalties redis.LoginPenalties
-	meter     meter
-	backlog   atomic.Int64 // the unsent output of all clients
-	refusals  atomic.Int32
-	drain     atomic.Int32
-	closed    atomic.Bool
-	release   *time.Timer // returns free memory to the system
+	settings   atomic.Pointer[activeSettings]
+	loads      atomic.Int64
+	topology   atomic.Pointer[topology] // never nil
+	refresher  refresher
+	scripts    scriptList
+	sentBodies scriptBodies
+	scanMarks  scanMarks
+	penalties  redis.LoginPenalties
+	meter      meter
+	backlog    atomic.Int64 // the unsent output of all clients
+	refusals   atomic.Int32
+	drain      atomic.Int32
+	closed     atomic.Bool
+	release    *time.Timer // returns free memory to the system
 
 	functionsMu sync.Mutex // serializes changes of the function libraries
 

@@ -13,16 +13,18 @@ import (
 	"container/list"
 	"crypto/sha1"
 	"encoding/hex"
-	"unique"
+	"sync"
 	"unsafe"
 
 	"github.com/cachesrv/cachesrv/engine/changelog"
 )
 
 const (
-	// A connection keeps its most recently used scripts within both limits, and always the last one.
+	// A connection keeps its most recently used scripts, and always the last one. While the scripts of all connections
+	// exceed maxSentBytes, one that sends another keeps only assuredBytes, so that it cannot displace those of others.
 	maxSentScripts = 1000
 	maxSentBytes   = 16 << 20
+	assuredBytes   = 1 << 20
 	// shareAfter is how many bytes of a script are sent in place of its digest before it is loaded into all nodes.
 	shareAfter = 256 << 10
 )
@@ -40,9 +42,54 @@ func parseDigest(text []byte) (d digest, ok bool) {
 	return d, err == nil
 }
 
+// scriptBodies holds one copy of each script that any connection keeps.
+type scriptBodies struct {
+	mu     sync.Mutex // guards what follows; a leaf
+	byText map[string]*scriptBody
+	bytes  int
+}
+
+type scriptBody struct {
+	text  string // immutable
+	users int
+}
+
+// acquire returns the shared copy of a script, which the caller must release.
+func (b *scriptBodies) acquire(text []byte) string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	body := b.byText[string(text)]
+	if body == nil {
+		if b.byText == nil {
+			b.byText = map[string]*scriptBody{}
+		}
+		body = &scriptBody{text: string(text)}
+		b.byText[body.text], b.bytes = body, b.bytes+len(text)
+	}
+	body.users++
+	return body.text
+}
+
+func (b *scriptBodies) release(text string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	body := b.byText[text]
+	if body.users--; body.users == 0 {
+		delete(b.byText, text)
+		b.bytes -= len(text)
+	}
+}
+
+func (b *scriptBodies) full() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.bytes > maxSentBytes
+}
+
 // sentScripts belongs to one session.
 type sentScripts struct {
-	generation int // of the gateway's scriptList; SCRIPT FLUSH on any connection starts another
+	bodies     *scriptBodies // the gateway's; nil before the first script
+	generation int           // of the gateway's scriptList; SCRIPT FLUSH on any connection starts another
 	byDigest   map[digest]*list.Element
 	byBody     map[string]*list.Element // saves computing the digest of each EVAL
 	order      list.List                // of *sentScript, most recently used first
@@ -52,19 +99,28 @@ type sentScripts struct {
 
 type sentScript struct {
 	digest  digest
-	body    unique.Handle[string] // one copy for all connections
-	inlined int                   // the bytes that have been sent in place of the digest
+	body    string // acquired from bodies
+	inlined int    // the bytes that have been sent in place of the digest
 }
 
 // expire removes the scripts from before the last SCRIPT FLUSH.
 func (s *sentScripts) expire(generation int) {
 	if s.generation != generation {
-		*s = sentScripts{generation: generation}
+		s.clear()
+		s.generation = generation
 	}
 }
 
+// clear releases all scripts.
+func (s *sentScripts) clear() {
+	for body := range s.byBody {
+		s.bodies.release(body)
+	}
+	*s = sentScripts{}
+}
+
 // add copies body if it is new.
-func (s *sentScripts) add(body []byte) {
+func (s *sentScripts) add(bodies *scriptBodies, body []byte) {
 	if e := s.byBody[string(body)]; e != nil {
 		s.order.MoveToFront(e)
 		return
@@ -74,16 +130,17 @@ func (s *sentScripts) add(body []byte) {
 		return
 	}
 	if s.byDigest == nil {
-		s.byDigest, s.byBody = map[digest]*list.Element{}, map[string]*list.Element{}
+		s.bodies, s.byDigest, s.byBody = bodies, map[digest]*list.Element{}, map[string]*list.Element{}
 	}
-	script.body = unique.Make(string(body))
+	script.body = bodies.acquire(body)
 	e := s.order.PushFront(script)
-	s.byDigest[script.digest], s.byBody[script.body.Value()], s.bytes = e, e, s.bytes+len(body)
-	for s.order.Len() > maxSentScripts || s.bytes > maxSentBytes && s.order.Len() > 1 {
+	s.byDigest[script.digest], s.byBody[script.body], s.bytes = e, e, s.bytes+len(body)
+	for s.order.Len() > maxSentScripts || s.bytes > assuredBytes && s.order.Len() > 1 && bodies.full() {
 		old := s.order.Remove(s.order.Back()).(*sentScript)
+		bodies.release(old.body)
 		delete(s.byDigest, old.digest)
-		delete(s.byBody, old.body.Value())
-		s.bytes, s.evicted = s.bytes-len(old.body.Value()), true
+		delete(s.byBody, old.body)
+		s.bytes, s.evicted = s.bytes-len(old.body), true
 	}
 }
 
@@ -102,7 +159,7 @@ func (s *redisSession) prepareScript(args [][]byte) error {
 	switch s.route.Name {
 	case "eval", "eval_ro":
 		s.scripts.expire(s.c.g.scripts.progress().generation)
-		s.scripts.add(args[1])
+		s.scripts.add(&s.c.g.sentBodies, args[1])
 	case "evalsha":
 		return s.resolveDigest(args, "EVAL")
 	case "evalsha_ro":
@@ -123,7 +180,7 @@ func (s *redisSession) resolveDigest(args [][]byte, withBody string) error {
 	switch {
 	case s.needs.count > 0:
 	case script != nil:
-		body := script.body.Value()
+		body := script.body
 		args[0], args[1] = []byte(withBody), unsafe.Slice(unsafe.StringData(body), len(body)) // only read
 		before := script.inlined
 		if script.inlined += len(body); before < shareAfter && script.inlined >= shareAfter {

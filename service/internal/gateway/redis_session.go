@@ -403,7 +403,10 @@ func (s *redisSession) maintain() error {
 func (s *redisSession) engaged() bool { return s.multi != nil || s.watch.link != nil }
 
 // close implements sessionHooks.
-func (s *redisSession) close() { s.expireLoginAfter(0) }
+func (s *redisSession) close() {
+	s.expireLoginAfter(0)
+	s.scripts.clear()
+}
 
 // reconnect drops all links, because what they were opened with has changed.
 func (s *redisSession) reconnect() {
