@@ -81,6 +81,8 @@ func (mgr *Manager) checkCanSync(h *Handshake) error {
 		return errNoPrimaryLink
 	case !mgr.Group.AdmitsReplica(h.identity):
 		return errNotInGroup
+	case h.identity.Member != "" && mgr.Group.isReplica.Load(): // it has learned of this server's promotion first, which would end its sync
+		return errNotPromoted
 	case h.region != "":
 		return mgr.Global.checkUpstream(h.epoch)
 	}

@@ -105,6 +105,7 @@ func cmdREPLCONF(c Request) error {
 }
 
 var errNotInGroup error = command.ReplyError("NOMASTERLINK this server is not in the replica's group at the moment")
+var errNotPromoted error = command.ReplyError("NOMASTERLINK this server is not the primary of its group yet")
 
 // exchangeIdentities handles REPLCONF identity: it records the replica's, and replies with this server's.
 func (c Request) exchangeIdentities(text []byte) error {

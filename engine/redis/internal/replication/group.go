@@ -32,6 +32,8 @@ type Group struct {
 	wasPrimary bool   // this server is the last primary it knows of; owned like announced
 	announced  string // the primary's address as last published; owned by the member's role goroutine
 
+	isReplica atomic.Bool // the last role that the server has taken from its group is that of a replica
+
 	operator atomic.Pointer[engine.Conn] // awaits the reply to SENTINEL LEAVE or TAKEOVER; is not disconnected
 
 	Durability *config.Value // replication-durability
@@ -100,6 +102,7 @@ func (g *Group) Lease(until time.Time) {
 // Lead implements member.Server.
 func (g *Group) Lead() {
 	g.wasPrimary = true
+	defer g.isReplica.Store(false)
 	if g.mgr.Changes.Fenced() && !g.mgr.Changes.isForeign() { // it was elected again before it became a replica
 		g.mgr.shared.Drain()
 		g.mgr.unfence(false)
@@ -118,6 +121,7 @@ func (g *Group) Lead() {
 
 // Follow implements member.Server.
 func (g *Group) Follow(host string, port int) {
+	g.isReplica.Store(true)
 	if g.wasPrimary || g.ReadsFencedUntil.Load() == math.MaxInt64 {
 		g.ReadsFencedUntil.Store(int64(member.Clock(time.Now()) + group.Lease))
 	}
