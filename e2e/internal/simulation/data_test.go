@@ -95,7 +95,7 @@ func (w *world) sample(p *process) []string {
 			delete(lacking, token)
 		}
 	}
-	p.data = data
+	p.data, p.sampled = data, time.Now()
 	return data
 }
 
@@ -150,6 +150,11 @@ func (w *world) destroy(p *process, final bool) {
 	defer w.mu.Unlock()
 	p.doomed = true
 	w.take(p.node, data, final)
+	for token, op := range w.writes { // a stuck script has kept the store from being sampled since these
+		if op.process == p && !op.acknowledged.Before(p.sampled) {
+			w.take(p.node, []string{token}, final)
+		}
+	}
 }
 
 // destroyCold records that the cold values of a process have become unreadable.

@@ -70,10 +70,11 @@ type process struct {
 	store    *core.Store
 	engine   server
 	server   *engine.Server
-	stopping bool          // the world's mu guards it, and the next three
-	doomed   bool          // its data has been recorded as destroyed
-	warned   bool          // it has logged that it is not ready, and not the opposite since
-	data     []string      // by key, at the last sample
+	stopping bool     // the world's mu guards it, and the next four
+	doomed   bool     // its data has been recorded as destroyed
+	warned   bool     // it has logged that it is not ready, and not the opposite since
+	data     []string // by key, at the last sample
+	sampled  time.Time
 	closed   chan struct{} // when its goroutines have ended
 
 	tierDisk   *faults.FS  // nil without a tier
