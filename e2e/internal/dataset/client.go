@@ -107,9 +107,9 @@ func notYet(r harness.Reply) bool {
 // from sends commands to a node, and each one that is redirected to its owner. Those for one key keep their order.
 func (c *client) from(t testing.TB, addr string, commands ...[]string) []harness.Reply {
 	t.Helper()
-	replies, open := make([]harness.Reply, len(commands)), make([]int, len(commands))
-	for i := range open {
-		open[i] = i
+	replies, open := make([]harness.Reply, len(commands)), make([]int, 0, len(commands))
+	for i := range commands {
+		open = append(open, i)
 	}
 	for deadline := time.Now().Add(harness.Patience); len(open) > 0 && time.Now().Before(deadline); {
 		var batch [][]string

@@ -40,11 +40,11 @@ func (p Place) With(list condition.List) Place {
 		p.stepDown = reason
 	}
 	// Conditions without an effect on elections, such as loading, show in the member's own status.
-	switch c := list.First(func(c condition.Condition) bool { return c.NotReady && c.Election != condition.Normal }); {
-	case c.Name == "":
-	case c.Name == condition.Stopping:
+	switch c := list.First(func(c condition.Condition) bool { return c.NotReady && c.Election != condition.Normal }); c.Name {
+	case "":
+	case condition.Stopping:
 		p.status = Status{StatusStopping, c.Reason}
-	case c.Name == condition.Indexing:
+	case condition.Indexing:
 		p.status = Status{StatusIndexing, c.Reason}
 	default:
 		p.status = Status{StatusFault, c.Reason}

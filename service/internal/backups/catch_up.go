@@ -33,7 +33,7 @@ func caughtUp(s *state.State, c *records.Cache, sh *records.Shard, preferred str
 	for begun := time.Now(); preferred != sh.Primary && time.Since(begun) < catchUpLimit; {
 		now, err := nodeInfo(s, c, preferred)
 		if err != nil {
-			break
+			return sh.Primary, nil //nolint:nilerr // the primary replaces a replica that does not respond
 		}
 		if now.InSync && now.ReplID == goal.ReplID && now.Offset >= goal.Offset {
 			return preferred, nil

@@ -26,7 +26,7 @@ func (mgr *Manager) AllConditions() condition.List {
 const abortedScript = "the data has the writes of an aborted script. Waiting for a full sync"
 
 func (mgr *Manager) replicaFault() condition.Condition {
-	reason := ""
+	var reason string
 	if mgr.Changes.Fenced() { // checked first: the fault is set before the fence is lifted
 		reason = "a script is being aborted"
 	} else if reason = mgr.Replica.Fault(); reason == "" {
