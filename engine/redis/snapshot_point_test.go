@@ -1,5 +1,7 @@
 // The point in time of a snapshot: nothing that happens after its start is in it.
 
+//go:build linux
+
 package redis
 
 import (

@@ -1,5 +1,7 @@
 // State in files whose keys are distributed over other shards.
 
+//go:build linux
+
 package redis
 
 import (
