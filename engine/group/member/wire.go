@@ -65,7 +65,7 @@ func (w *wire) confirmed(id raft.ServerID) time.Time {
 // AppendEntries implements raft.Transport.
 func (w *wire) AppendEntries(id raft.ServerID, at raft.ServerAddress, q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) error {
 	sent := time.Now()
-	err := w.transport.AppendEntries(id, at, q, r)
+	err := appendOrAdvance(w.transport, id, at, q, r)
 	if err == nil && r.Success {
 		w.mu.Lock()
 		if sent.After(w.acked[id]) {
@@ -86,6 +86,20 @@ func (w *wire) AppendEntries(id raft.ServerID, at raft.ServerAddress, q *raft.Ap
 		w.await(id)
 	}
 	return err
+}
+
+// appendOrAdvance repeats a rejected request without its first entry if the follower may have that already. A follower
+// of hashicorp/raft cannot match the last index of its snapshot once it has later entries, as it does after a lost
+// response, and the leader would install the snapshot over and over. A match at the next index implies the one before.
+func appendOrAdvance(t raft.Transport, id raft.ServerID, at raft.ServerAddress, q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) error {
+	err := t.AppendEntries(id, at, q, r)
+	if err != nil || r.Success || r.Term != q.Term || len(q.Entries) == 0 || r.LastLog <= q.PrevLogEntry {
+		return err
+	}
+	rest := *q
+	rest.PrevLogEntry, rest.PrevLogTerm, rest.Entries = q.Entries[0].Index, q.Entries[0].Term, q.Entries[1:]
+	*r = raft.AppendEntriesResponse{}
+	return t.AppendEntries(id, at, &rest, r)
 }
 
 // await waits until a member responds to a heartbeat, as long as this one is the leader and that one is in the group.
