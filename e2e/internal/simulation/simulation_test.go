@@ -48,7 +48,7 @@ func TestSchedules(t *testing.T) {
 	var ran, writes, linearized int
 	outages := map[string][]time.Duration{}
 	for seed := first; seed < first+count && failures > 0; seed++ {
-		w := simulate(t, seed)
+		w := simulate(t, seed, (*world).run)
 		if w.sync && !w.failed() {
 			linearized += w.checkLinearizable()
 		}
@@ -76,7 +76,7 @@ func TestSchedules(t *testing.T) {
 }
 
 // simulate runs one schedule. synctest fails it if a goroutine is left at the end.
-func simulate(t *testing.T, seed uint64) (w *world) {
+func simulate(t *testing.T, seed uint64, schedule func(*world)) (w *world) {
 	// Virtual time stops while a goroutine waits for a mutex, so one that is held across a sleep hangs the test.
 	hung := time.AfterFunc(2*time.Minute, func() {
 		debug.SetTraceback("all")
@@ -91,7 +91,7 @@ func simulate(t *testing.T, seed uint64) (w *world) {
 	}()
 	synctest.Test(t, func(*testing.T) {
 		w = newWorld(seed)
-		w.run()
+		schedule(w)
 		w.end()
 	})
 	return w

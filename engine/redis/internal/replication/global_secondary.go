@@ -65,6 +65,9 @@ func (c *fullSync) emptyByIntent() bool {
 	if c.l.upstream != nil {
 		return c.answer.Known
 	}
+	if c.l.mgr.Group.On && c.answer.Known { // it was elected without this server's last writes, of which a copy is saved
+		return true
+	}
 	if c.l.mgr.Changes.aborted.Load() && c.l.f.managed() { // the script may have written the only keys; a copy is saved
 		return true
 	}
