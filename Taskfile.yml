@@ -142,7 +142,7 @@ tasks:
       - PATH={{.TERRAFORM_DIR}}/bin:$PATH TF_CLI_CONFIG_FILE={{.TERRAFORM_DIR}}/terraformrc CACHESRV_BIN={{.BIN}} ELASTICACHE_MODULE={{.MODULE}} go test -tags=terraform -count=1 -v -timeout 30m -run 'TestModule|TestExporter' ./e2e/service
 
   campaign:simulation:
-    desc: Simulate 20,000 fault schedules against groups and clusters in virtual time, one process per CPU (about 75 CPU-minutes; CACHESRV_SEED sets the first seed)
+    desc: Simulate 20,000 fault schedules against groups and clusters in virtual time, one process per CPU (about 90 CPU-minutes; CACHESRV_SEED sets the first seed)
     cmds:
       - CGO_ENABLED=0 go test -c -o bin/simulation.test ./e2e/internal/simulation
       - >-
