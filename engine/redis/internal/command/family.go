@@ -18,6 +18,8 @@ type Family struct {
 	Category string
 	// Module is what MODULE LIST and INFO report for the family. Families may share one.
 	Module Module
+	// Needs is the default of Row.Needs for its commands.
+	Needs Feature
 
 	// Start creates the family's state for one engine, before data is loaded and clients are served. After a warm
 	// restart the store already holds keys. Handlers get the state with StateOf.

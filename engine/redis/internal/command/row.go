@@ -33,6 +33,18 @@ type Row struct {
 	Declares Declaration                                                // of a script or function
 	Roams    func(args [][]byte) bool                                   // it will look at keys that the request does not name: every shard is locked
 
+	// For clusters and gateways; see Placement.
+	Runs        Placement
+	Merge       Merge  // of the replies of all shards
+	Unmergeable string // an option with which they cannot be merged
+	SlotAt      int    // position of the number of the slot that it changes, if it names no keys
+	StandsFor   string // the command in whose place a gateway sends it, and whose permission it then needs
+
+	DBs     []DBSpec                             // the databases that it uses, if they do not follow from its keys and category
+	Values  func(args [][]byte) core.ValueAccess // how it gets cold values, if that does not follow from its flags
+	Needs   Feature                              // what a replica must have to understand it
+	MayNeed Feature                              // what it must have in addition for some options
+
 	// Set when the table is built.
 	Full   string // "config|get"
 	Called string // what clients call it, "" if they cannot
@@ -90,6 +102,27 @@ const (
 	Linked       // calls LockLinked
 	Callable     // may be run by Engine.Call, for a family or another shard
 	NoData       // a write that changes only the server's rules, which @write must not grant
+	HeaderOnly   // never looks at the value of an existing key, so that is not read from disk
+	Restricted   // refused to the clients of a managed cache, as Admin commands are by default
+	Managed      // an Admin command that they may use
+	Idempotent   // a write that a gateway may repeat after an error
+	NoPolicyTips // COMMAND does not report its Placement and Merge, because Redis does not
+	Patterns     // its options BY and GET are patterns of key names
+	Selects      // changes the client's database
+	AllDBs       // needs the right to every database
+	WholeDB      // empties or replaces a database
+	Restores     // creates its key from a payload, which is its third argument
+	Migrates     // sends its keys to another node, so it runs on either end of a slot's migration
+	Accompanies  // MIGRATE sends it after a key, with state that belongs to the key
+	Heartbeat    // is part of every replication stream, though it changes nothing
+	OpensMulti   // starts a transaction
+	RunsMulti    // runs the queued commands
+	KeepsCaching // CLIENT CACHING applies to the command after it
+	NoHotKeys    // HOTKEYS does not count it
+	Unlimited    // a user's rate limit never refuses it, because other nodes check this one with it
+
+	// inherited are the flags that a command passes on to its subcommands.
+	inherited = Restricted | KeepsCaching | NoHotKeys
 )
 
 var FlagNames = []struct {
@@ -171,6 +204,11 @@ func (cmd *Row) Categories() Category {
 // Offered tells whether clients can call the command.
 func (cmd *Row) Offered() bool {
 	return cmd.Called != "" && (cmd.Parent == nil || cmd.Parent.Called != "")
+}
+
+// IsRestricted reports whether a managed cache refuses the command to its clients.
+func (cmd *Row) IsRestricted() bool {
+	return cmd.Flags&Restricted != 0 || cmd.Flags&(Admin|Managed) == Admin
 }
 
 // Sub finds a subcommand by its word, nil if there is none.

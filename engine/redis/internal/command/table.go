@@ -3,6 +3,7 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -60,6 +61,7 @@ func (t *Table) addFamily(f Family) {
 		for _, row := range append([]*Row{cmd}, cmd.Subs...) {
 			row.Cats |= cat
 			row.Module = f.Module.Name
+			row.Needs = cmp.Or(row.Needs, f.Needs)
 		}
 	}
 }
@@ -122,6 +124,7 @@ func (t *Table) adopt(cmd, parent *Row) {
 	cmd.Full, cmd.Called, cmd.Parent = cmd.Name, cmd.Name, parent
 	if parent != nil {
 		cmd.Full = parent.Name + "|" + cmd.Name
+		cmd.Flags |= parent.Flags & inherited
 		if cmd.Group == "" {
 			cmd.Group = parent.Group
 		}
@@ -138,6 +141,7 @@ func (t *Table) adopt(cmd, parent *Row) {
 	case cmd.Since == "" || cmd.Sum == "" || cmd.Group == "":
 		panic("redis: command without documentation: " + cmd.Full)
 	}
+	cmd.completePlacement()
 	cmd.ID = len(t.Rows)
 	t.Rows = append(t.Rows, cmd)
 	if len(cmd.Keys) == 1 && cmd.Roams == nil && cmd.Keys[0].Last == 0 && !cmd.Keys[0].Movable() && cmd.HasKeys() {

@@ -32,6 +32,17 @@ func AccessOf(cmd *Row) func(args [][]byte) core.ValueAccess {
 	return func([][]byte) core.ValueAccess { return access }
 }
 
+// ValueAccess returns how a request gets cold values.
+func (cmd *Row) ValueAccess(args [][]byte) core.ValueAccess {
+	switch {
+	case cmd.Values != nil:
+		return cmd.Values(args)
+	case cmd.Flags&HeaderOnly != 0:
+		return core.Headers
+	}
+	return AccessOf(cmd)(args)
+}
+
 // accessOfSet looks for GET and the conditions IFEQ, IFNE, IFDEQ and IFDNE.
 func accessOfSet(args [][]byte) core.ValueAccess {
 	for _, word := range args[min(3, len(args)):] {
@@ -42,10 +53,10 @@ func accessOfSet(args [][]byte) core.ValueAccess {
 	return core.Headers
 }
 
-// ValueKeys yields the declared keys whose values a request uses. It yields none unless Row.Access is set.
+// ValueKeys yields the declared keys whose values a request uses.
 func (cmd *Row) ValueKeys(store *core.Store, args [][]byte) iter.Seq[core.Key] {
 	return func(yield func(core.Key) bool) {
-		if cmd.Access == nil || cmd.Access(args) == core.Headers {
+		if cmd.ValueAccess(args) == core.Headers {
 			return
 		}
 		for walk := cmd.WalkKeys(args); walk.Next(); {

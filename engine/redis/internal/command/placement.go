@@ -1,0 +1,77 @@
+// Placement: where a command runs when the data is spread over shards.
+
+package command
+
+import (
+	"slices"
+	"strings"
+)
+
+// Placement tells which nodes have to run a command for its reply to hold for a whole cluster. The gateway of a
+// serverless cache routes by it.
+type Placement uint8
+
+const (
+	// KeysShard is the default for a command with key specs. Without keys in the request, any node will do.
+	KeysShard Placement = iota + 1
+	// ThisServer is the default otherwise: the command concerns one server or one connection. A gateway refuses it,
+	// unless it has an implementation of its own.
+	ThisServer
+	// AnyNode has the same effect and reply on every primary, also in a transaction or a script.
+	AnyNode
+	// AllShards covers one shard. A gateway or a cluster client sends it to every primary, and merges the replies.
+	AllShards
+	// Coordinator is sent to one primary, which answers for all shards: it calls the others (see Context.Gather), or
+	// has state that is the same on all. It cannot be part of a gateway's transaction.
+	Coordinator
+)
+
+// Merge is a rule that makes one reply of those of all shards. Except with OneSucceeded, any error is the result.
+type Merge uint8
+
+const (
+	AllSucceeded Merge = iota + 1 // the first reply
+	OneSucceeded                  // the first reply that is not NOTBUSY
+	Sum                           // of integers, or of those at the same position of arrays
+	LogicalAnd                    // likewise, of 0 and 1
+	Concatenate                   // of arrays, sets or maps
+	AnyNonNull                    // chosen at random
+)
+
+// responsePolicies has the rules that Redis has a tip for. Without one, clients concatenate.
+var responsePolicies = map[Merge]string{
+	AllSucceeded: "all_succeeded", OneSucceeded: "one_succeeded", Sum: "agg_sum", LogicalAnd: "agg_logical_and",
+}
+
+// RunsOn sets the placement of a row that a function has built, and returns the row.
+func (cmd *Row) RunsOn(p Placement) *Row {
+	cmd.Runs = p
+	return cmd
+}
+
+// completePlacement fills in the default placement, and the tips that follow from the placement.
+func (cmd *Row) completePlacement() {
+	switch {
+	case cmd.Runs != 0:
+	case len(cmd.Keys) > 0:
+		cmd.Runs = KeysShard
+	case cmd.Name == "help":
+		cmd.Runs = AnyNode
+	default:
+		cmd.Runs = ThisServer
+	}
+	hasPolicy := slices.ContainsFunc(cmd.Tips, func(tip string) bool { return strings.Contains(tip, "_policy:") })
+	switch {
+	case cmd.Merge == 0 && cmd.Runs == AllShards, cmd.Merge != 0 && cmd.Runs != AllShards && cmd.Runs != Coordinator,
+		cmd.Merge != 0 && hasPolicy, cmd.HasKeys() && cmd.Runs != KeysShard && cmd.Runs != ThisServer:
+		panic("redis: placement contradicts the merge rule, tips or keys: " + cmd.Full)
+	case cmd.Runs == Coordinator && cmd.Merge != 0:
+		cmd.Flags |= Callable
+	case cmd.Runs == AllShards && cmd.Flags&NoPolicyTips == 0:
+		tips := []string{"request_policy:all_shards"}
+		if policy := responsePolicies[cmd.Merge]; policy != "" {
+			tips = append(tips, "response_policy:"+policy)
+		}
+		cmd.Tips = append(tips, cmd.Tips...)
+	}
+}
