@@ -176,7 +176,7 @@ func joinGroup(s *state.State, id string, in *api.CreateCacheClusterInput) (_ *a
 		if c.Status != records.StatusAvailable {
 			return busyGroup(c)
 		}
-		if c.Cluster {
+		if c.Kind().Slotted {
 			return unsupported("adding replicas with CreateCacheCluster in cluster mode")
 		}
 		if err := checkSameSettings(c, in); err != nil {
@@ -339,7 +339,7 @@ func deleteCacheCluster(_ context.Context, s *state.State, in *api.DeleteCacheCl
 			return api.InvalidParameterCombinationException.New("%s is a node of replication group %s and cannot have a final snapshot: use CreateSnapshot instead", id, c.ID)
 		case c.NodeCount() == 1:
 			return api.InvalidCacheClusterStateFault.New("Cannot delete the cache cluster since it is the only member of a replication group. Delete the replication group instead.")
-		case id != sh.Primary && stay == 2 && c.AutomaticFailover && !c.Cluster:
+		case id != sh.Primary && stay == 2 && c.NeedsReplica():
 			return api.InvalidCacheClusterStateFault.New("Cannot delete the cache cluster because it is the only read replica for replication group %s which has autofailover enabled or pending. "+
 				"You can disable autofailover and then delete this cache cluster. Alternatively, to delete the entire replication group, use DeleteReplicationGroup.", c.ID)
 		case id == sh.Primary:

@@ -19,7 +19,7 @@ import (
 
 // convertToGroup creates a group whose primary is an existing cache cluster. c has the group's requested settings.
 func convertToGroup(s *state.State, in *api.CreateReplicationGroupInput, c *records.Cache, l *layout) (_ *api.CreateReplicationGroupOutput, err error) {
-	if c.Cluster || c.Compatible {
+	if c.ServesClusterClients() {
 		return nil, unsupported("converting a cache cluster to a replication group in cluster mode")
 	}
 	s = s.Begin()
@@ -121,7 +121,7 @@ func addReplicas(s *state.State, c *records.Cache, l *layout) error {
 
 // retainPrimary turns the primary of a group that is being deleted into a cache cluster.
 func retainPrimary(s *state.State, g *records.Cache) error {
-	if g.Cluster {
+	if g.Kind().Slotted {
 		return unsupported("retaining the primary of a group in cluster mode")
 	}
 	sh := g.Shards[0]

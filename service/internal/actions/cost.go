@@ -86,7 +86,7 @@ func describeCosts(_ context.Context, s *state.State, in *api.DescribeCostsInput
 	slices.SortStableFunc(caches, func(a, b *records.Cache) int { return a.Created.Compare(b.Created) }) // older caches keep their reserved nodes
 	for _, c := range caches {
 		var cost api.CacheCost
-		if c.Serverless != nil {
+		if c.Kind().Elastic {
 			cost, err = b.priceServerless(s, c, backupGB[records.KeyOf(c)])
 		} else {
 			cost = b.price(c, backupGB[records.KeyOf(c)])

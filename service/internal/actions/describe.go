@@ -80,8 +80,8 @@ func awaitSettled(ctx context.Context, s *state.State, group bool, id string) {
 func renderGroup(s *state.State, c *records.Cache) *api.ReplicationGroup {
 	g := &api.ReplicationGroup{
 		ReplicationGroupId: c.ID, Description: c.Description, Status: statusOf(s, c), ARN: s.ARN("replicationgroup", c.ID), ReplicationGroupCreateTime: c.Created,
-		Engine: c.Engine, CacheNodeType: c.NodeType, AutomaticFailover: enabled(c.AutomaticFailover || c.Cluster), MultiAZ: enabled(c.MultiAZ),
-		ClusterEnabled: new(c.Cluster || c.Compatible), ClusterMode: c.Mode(), MemberClusters: []string{},
+		Engine: c.Engine, CacheNodeType: c.NodeType, AutomaticFailover: enabled(c.HasAutomaticFailover()), MultiAZ: enabled(c.MultiAZ),
+		ClusterEnabled: new(c.ServesClusterClients()), ClusterMode: c.Mode(), MemberClusters: []string{},
 		SnapshotRetentionLimit: new(c.SnapshotRetention), SnapshotWindow: c.SnapshotWindow, AutoMinorVersionUpgrade: c.MinorUpgrades,
 		AuthTokenEnabled: new(c.WantsToken()), AuthTokenLastModifiedDate: c.TokenSet, TransitEncryptionEnabled: new(c.TLS), AtRestEncryptionEnabled: new(c.AtRest), KmsKeyId: c.Key,
 		UserGroupIds: c.Users, DataTiering: dataTiering(c), NetworkType: "ipv4", IpDiscovery: "ipv4", LogDeliveryConfigurations: renderLogDelivery(s, c),
@@ -93,7 +93,7 @@ func renderGroup(s *state.State, c *records.Cache) *api.ReplicationGroup {
 	if c.KeyInherited { // Terraform would replace the group
 		g.KmsKeyId = ""
 	}
-	if c.SnapshotRetention > 0 && !c.Cluster {
+	if c.SnapshotRetention > 0 && !c.Kind().Slotted {
 		g.SnapshottingClusterId = c.SnapshotNode(c.Shards[0])
 	}
 	g.PendingModifiedValues.Resharding = renderResharding(c)
@@ -103,7 +103,7 @@ func renderGroup(s *state.State, c *records.Cache) *api.ReplicationGroup {
 	for _, sh := range c.Shards {
 		ng := api.NodeGroup{NodeGroupId: sh.ID, Status: g.Status, Slots: sh.Slots}
 		// Endpoints are reported only once they are open, so that no client is refused.
-		if c.Status != records.StatusCreating && !c.Cluster {
+		if c.Status != records.StatusCreating && !c.Kind().Slotted {
 			ng.PrimaryEndpoint, ng.ReaderEndpoint = renderEndpoint(c, sh.Endpoint), renderEndpoint(c, sh.Reader)
 			if c.Compatible { // clients discover the other nodes through the primary
 				g.ConfigurationEndpoint = ng.PrimaryEndpoint
@@ -120,7 +120,7 @@ func renderGroup(s *state.State, c *records.Cache) *api.ReplicationGroup {
 		}
 		g.NodeGroups = append(g.NodeGroups, ng)
 	}
-	if c.Cluster && c.Status != records.StatusCreating {
+	if c.Kind().Slotted && c.Status != records.StatusCreating {
 		g.ConfigurationEndpoint = renderEndpoint(c, c.Configuration)
 	}
 	slices.Sort(g.MemberClusters)

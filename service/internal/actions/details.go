@@ -68,7 +68,7 @@ func setDetails(s *state.State, c *records.Cache, d *details) error {
 	if c.Parameters, err = parametersFor(s, d.parameters, v); err != nil {
 		return err
 	}
-	if (c.Cluster || c.Compatible) && d.parameters == "" {
+	if c.ServesClusterClients() && d.parameters == "" {
 		c.Parameters += parameters.ClusterSuffix
 	}
 	c.Version, c.NodeType, c.Status, c.Created = v.Displayed(d.version), d.nodeType, records.StatusCreating, time.Now().UTC()
@@ -93,7 +93,7 @@ func setSourceSnapshot(s *state.State, c *records.Cache, name string, d *details
 	if err != nil {
 		return err
 	}
-	if len(r.Of.Shards) > 1 && !c.Cluster {
+	if len(r.Of.Shards) > 1 && !c.Kind().Slotted {
 		return api.InvalidParameterCombinationException.New("Snapshot %s has %d node groups and requires cluster mode", r.Name, len(r.Of.Shards))
 	}
 	d.nodeType = cmp.Or(d.nodeType, r.Of.NodeType)
@@ -109,7 +109,7 @@ func restoreFrom(s *state.State, c *records.Cache, r *records.Snapshot) {
 		}
 	}
 	c.FromSnapshot = r.Name
-	c.Rewrite = c.Cluster || len(r.Of.Shards) > 1 || r.Of.Cluster && r.Of.Shards[0].ID != "0001" || c.AtRest != r.Of.AtRest || c.AtRest && s.KeyFile(c) != s.KeyFile(r.Of)
+	c.Rewrite = c.Kind().Slotted || len(r.Of.Shards) > 1 || r.Of.Kind().Slotted && r.Of.Shards[0].ID != "0001" || c.AtRest != r.Of.AtRest || c.AtRest && s.KeyFile(c) != s.KeyFile(r.Of)
 }
 
 // snapshotEngine returns the engine of a snapshot, or "" if there is no such snapshot.

@@ -79,7 +79,7 @@ func createGlobalReplicationGroup(ctx context.Context, s *state.State, in *api.C
 	g := &records.GlobalDatastore{Self: token, GlobalDocument: records.GlobalDocument{
 		ID: id, UID: rand.Text(), Description: in.GlobalReplicationGroupDescription, Secret: rand.Text(), Version: records.GlobalVersion{Revision: 1}, Term: 1,
 		Primary: token, Members: []records.GlobalMember{{Token: token, Region: s.Options.Region, Group: c.ID}}, Shards: global.ShardsOf(c), AuthToken: c.WantsToken(),
-		Spec: records.GlobalSpec{Engine: c.Engine, Version: c.Version, NodeType: c.NodeType, Memory: c.Memory, AutomaticFailover: c.AutomaticFailover || c.Cluster,
+		Spec: records.GlobalSpec{Engine: c.Engine, Version: c.Version, NodeType: c.NodeType, Memory: c.Memory, AutomaticFailover: c.HasAutomaticFailover(),
 			Mode: c.Mode(), Defaults: c.Defaults, TLS: c.TLS, AtRest: c.AtRest},
 	}}
 	p := s.FindParameters(c.Parameters)

@@ -163,15 +163,15 @@ func addShards(s *state.State, c *records.Cache, l *layout) error {
 	for i := range l.shards {
 		c.Shards = append(c.Shards, &records.Shard{ID: l.shardID(i)})
 	}
-	if c.Cluster {
+	if c.Kind().Slotted {
 		c.Configuration = addresses[0]
+		for i, sh := range c.Shards {
+			sh.Slots = l.slots[i]
+		}
 	} else {
 		c.Shards[0].Endpoint, c.Shards[0].Reader = addresses[0], addresses[1]
 	}
 	for i, sh := range c.Shards {
-		if c.Cluster {
-			sh.Slots = l.slots[i]
-		}
 		for range l.replicas[i] + 1 {
 			addNode(s, c, sh, addresses[len(addresses)-nodes], l.zones[i])
 			nodes--
@@ -184,7 +184,7 @@ func addShards(s *state.State, c *records.Cache, l *layout) error {
 // addNode adds a node to a shard, in the next of the requested zones or else in the least used one.
 func addNode(s *state.State, c *records.Cache, sh *records.Shard, address string, zones []string) {
 	number := &c.LastNode
-	if c.Cluster {
+	if c.Kind().Slotted {
 		number = &sh.LastNode
 	}
 	for *number++; ; *number++ {
@@ -219,7 +219,7 @@ func leastUsedZone(s *state.State, sh *records.Shard) string {
 func inheritLayout(s *state.State, in *api.CreateReplicationGroupInput) (cluster bool) {
 	s = s.Pin()
 	r := s.Snapshots().Rows[strings.ToLower(in.SnapshotName)]
-	if r != nil && r.Of.Cluster && in.NumNodeGroups == nil && len(in.NodeGroupConfiguration) == 0 && in.NumCacheClusters == nil && in.ClusterMode == "" {
+	if r != nil && r.Of.Kind().Slotted && in.NumNodeGroups == nil && len(in.NodeGroupConfiguration) == 0 && in.NumCacheClusters == nil && in.ClusterMode == "" {
 		in.NumNodeGroups, in.ClusterMode = new(len(r.Of.Shards)), records.ModeEnabled
 	}
 	g := s.FindParameters(strings.ToLower(in.CacheParameterGroupName))
@@ -307,17 +307,17 @@ func changeGroup(s *state.State, id string, f func(c *records.Cache) error) (*re
 
 // setFailover switches automatic failover on or off. A group in cluster mode always has it.
 func setFailover(c *records.Cache, requested *bool) error {
-	if c.Cluster && !value(requested, true) {
+	if c.Kind().Consensus && !value(requested, true) {
 		return api.InvalidParameterCombinationException.New("Redis with cluster mode enabled cannot have auto failover turned off.")
 	}
-	c.AutomaticFailover = value(requested, c.AutomaticFailover || c.Cluster)
+	c.AutomaticFailover = value(requested, c.HasAutomaticFailover())
 	return nil
 }
 
 // checkReplicas rejects automatic failover and Multi-AZ without a replica. Cluster mode allows shards without replicas.
 func checkReplicas(c *records.Cache, replicas int) error {
 	switch {
-	case replicas == 0 && c.AutomaticFailover && !c.Cluster:
+	case replicas == 0 && c.NeedsReplica():
 		return api.InvalidParameterCombinationException.New("When using automatic failover, there must be at least 2 cache clusters in the replication group.")
 	case replicas == 0 && c.MultiAZ:
 		return api.InvalidParameterCombinationException.New("When using Multi-AZ, there must be at least 1 replica in each node group.")

@@ -94,7 +94,7 @@ func startMigration(_ context.Context, s *state.State, in *api.StartMigrationInp
 			return api.ReplicationGroupAlreadyUnderMigrationFault.New("Replication group %s is already migrating data from %s.", c.ID, c.Migration.Host)
 		case c.Status != records.StatusAvailable:
 			return busyGroup(c)
-		case c.Cluster:
+		case c.Kind().Slotted:
 			return unsupported("migration into a group in cluster mode")
 		case c.TLS:
 			return api.InvalidParameterCombinationException.New("%s uses encryption in transit, which the source would need too: migrate into an unencrypted group, then restore its snapshot into an encrypted one", c.ID)

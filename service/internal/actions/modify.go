@@ -86,7 +86,7 @@ func applyGroupModification(s *state.State, c *records.Cache, in *api.ModifyRepl
 	if err := changeEncryption(c, in.TransitEncryptionEnabled, in.TransitEncryptionMode); err != nil {
 		return err
 	}
-	if c.Cluster && in.NumCacheClusters != nil {
+	if c.Kind().Slotted && in.NumCacheClusters != nil {
 		return api.InvalidParameterCombinationException.New("%s is in cluster mode: use IncreaseReplicaCount, DecreaseReplicaCount or ModifyReplicationGroupShardConfiguration to change its nodes", c.ID)
 	}
 	if err := changeEngine(c, in.Engine, r); err != nil {
@@ -169,7 +169,7 @@ func setSnapshotNode(c *records.Cache, id string) error {
 	if id == "" {
 		return nil
 	}
-	if c.Cluster {
+	if c.Kind().Slotted {
 		return api.InvalidParameterCombinationException.New("SnapshottingClusterId is not supported in cluster mode")
 	}
 	_, n := c.Find(strings.ToLower(id))
@@ -194,7 +194,7 @@ func requestPrimary(s *state.State, c *records.Cache, id string) error {
 	case n.Staleness != "" && s.HostLost(sh.Node(sh.Primary).Host): // the caller accepts the loss of the latest writes
 	case s.HostDrained(n.Host):
 		return api.InvalidParameterCombinationException.New("The host of %s is drained", id)
-	case !n.Synced && !c.Cluster: // in cluster mode, the nodes decide when to switch
+	case !n.Synced && !c.Kind().Consensus: // in cluster mode, the nodes decide when to switch
 		return api.InvalidParameterCombinationException.New("%s is not in sync yet", id)
 	}
 	c.Switchover = &records.Switchover{Shard: sh.ID, Node: id}

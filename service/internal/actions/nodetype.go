@@ -102,7 +102,7 @@ func allocated(s *state.State) (memory int64, nodes map[rate]int) {
 	byHost := map[string]int64{}
 	for _, c := range s.Caches() {
 		c.AddTo(byHost)
-		if c.Serverless == nil {
+		if !c.Kind().Elastic {
 			nodes[rateOf(c.NodeType, c.Engine)] += c.NodeCount()
 		}
 	}

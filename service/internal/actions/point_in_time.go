@@ -31,7 +31,7 @@ func restoreReplicationGroupToPointInTime(_ context.Context, s *state.State, in 
 	if from == nil {
 		return nil, state.GroupNotFound(in.ReplicationGroupId)
 	}
-	if from.Cluster {
+	if from.Kind().Slotted {
 		return nil, unsupported("point-in-time restore in cluster mode")
 	}
 	if taken {

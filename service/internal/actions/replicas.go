@@ -61,7 +61,7 @@ func changeReplicas(s *state.State, id string, count *int, shards []api.Configur
 				continue
 			case w.replicas > now != more:
 				return api.InvalidParameterValueException.New("Node group %s has %d replicas, and %d were requested", sh.ID, now, w.replicas)
-			case w.replicas == 0 && c.AutomaticFailover && !c.Cluster:
+			case w.replicas == 0 && c.NeedsReplica():
 				return api.InvalidParameterValueException.New("Must have at least 1 replica when cluster mode is disabled with auto failover enabled.")
 			default:
 				changed = true

@@ -83,7 +83,7 @@ func registerScalableTarget(_ context.Context, s *state.State, in *autoscaling.R
 		return nil, errScalingInvalid.New("%s does not exist.", resource)
 	case d.name == shardsDimension && s.GlobalOf(c) != nil:
 		return nil, errScalingInvalid.New("%s is a member of global datastore %s, whose shards cannot be scaled automatically.", resource, s.GlobalOf(c).ID)
-	case d.name == shardsDimension && !c.Cluster:
+	case d.name == shardsDimension && !c.Kind().Slotted:
 		return nil, errScalingInvalid.New("%s is not in cluster mode, so it has one shard.", resource)
 	case d.kind == "cache-cluster" && !c.Kind().Partitioned:
 		return nil, errScalingInvalid.New("%s is a standalone %s cluster. Use a replication group for replicas.", resource, c.Engine)

@@ -57,7 +57,7 @@ func setServerlessSource(s *state.State, c *records.Cache, arns []string) error 
 	}
 	c.FromSnapshot = r.Name
 	// The files of a node-based cache are always read first, because they may have other databases than 0.
-	c.Rewrite = !r.Serverless() || r.Of.Cluster || s.KeyFile(c) != s.KeyFile(r.Of)
+	c.Rewrite = !r.Serverless() || r.Of.Kind().Slotted || s.KeyFile(c) != s.KeyFile(r.Of)
 	return nil
 }
 
@@ -124,10 +124,10 @@ func addInitialShards(s *state.State, c *records.Cache) error {
 	}
 	c.NewGateway(endpoint[0], time.Now())
 	c.Cluster = len(shards) > 1
-	c.Rewrite = c.Rewrite || c.Cluster
+	c.Rewrite = c.Rewrite || c.Kind().Slotted
 	for i, one := range shards {
 		sh := &records.Shard{ID: fmt.Sprintf("%04d", i+1), Capacity: records.Capacity{Limit: one.Limit}}
-		if first, last := core.SlotShare(i, len(shards)); c.Cluster {
+		if first, last := core.SlotShare(i, len(shards)); c.Kind().Slotted {
 			sh.Slots = fmt.Sprintf("%d-%d", first, last)
 		}
 		if err := addShardOn(s, c, sh, one.Hosts); err != nil {

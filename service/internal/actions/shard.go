@@ -40,7 +40,7 @@ func reshard(s *state.State, in *api.ModifyReplicationGroupShardConfigurationInp
 	return changeGroup(s, in.ReplicationGroupId, func(c *records.Cache) error {
 		now := len(c.Shards)
 		switch {
-		case !c.Cluster:
+		case !c.Kind().Slotted:
 			return api.InvalidReplicationGroupStateFault.New("%s is not in cluster mode.", c.ID)
 		case c.Status != records.StatusAvailable:
 			return busyGroup(c)

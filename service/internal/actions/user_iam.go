@@ -29,7 +29,7 @@ func checkIAMName(u *records.User) error {
 // checkIAMUsers rejects a cache that cannot admit the IAM users of its user groups.
 func checkIAMUsers(s *state.State, c *records.Cache) error {
 	users := s.IAMUsers(c)
-	if len(users) == 0 || c.Serverless != nil { // its gateway always uses TLS
+	if len(users) == 0 || c.Kind().Gateway { // which always uses TLS
 		return nil
 	}
 	if !c.TLS {

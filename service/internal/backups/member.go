@@ -15,7 +15,7 @@ import (
 // checkMemberSlots returns an error unless a node of c has the keys of the slots that the snapshot records for its
 // shard, and no others. A restore would otherwise lack keys, or find outdated ones in a second shard.
 func checkMemberSlots(s *state.State, c *records.Cache, node string, recorded *records.Shard) error {
-	if c.Membership == nil || !c.Cluster {
+	if c.Membership == nil || !c.Kind().Slotted {
 		return nil
 	}
 	l, err := s.DialNode(c, node, machine.PollTimeout)

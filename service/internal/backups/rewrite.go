@@ -70,7 +70,7 @@ func StageData(ctx context.Context, s *state.State, c *records.Cache, dir string
 
 // placeIn returns the function that assigns a key to a shard of a new cache.
 func placeIn(c *records.Cache) func(*rdb.Record) (int, error) {
-	if !c.Cluster && c.Serverless == nil {
+	if kind := c.Kind(); !kind.Slotted && !kind.Elastic { // it can have any database
 		return func(*rdb.Record) (int, error) { return 0, nil }
 	}
 	var owners [core.SlotCount]int

@@ -61,10 +61,7 @@ func startDueSnapshots(s *state.State, now time.Time) error {
 		if c.SnapshotRetention == 0 || !c.Kind().Persistent || !records.DuringDaily(c.SnapshotWindow, now) || !readyForDaily(s, c) || savedToday(s, c, now) {
 			continue
 		}
-		r := &records.Snapshot{Name: "automatic." + c.ID + now.Format("-2006-01-02-15-04"), Source: records.SourceAutomated, Of: c}
-		if c.Serverless != nil {
-			r.Name = records.ServerlessSnapshotName(r.Name)
-		}
+		r := &records.Snapshot{Name: c.SnapshotName("automatic." + c.ID + now.Format("-2006-01-02-15-04")), Source: records.SourceAutomated, Of: c}
 		if err := RecordSnapshot(s, r); err != nil {
 			return fmt.Errorf("%s: %w", r.Name, err)
 		}
@@ -74,7 +71,7 @@ func startDueSnapshots(s *state.State, now time.Time) error {
 }
 
 func readyForDaily(s *state.State, c *records.Cache) bool {
-	if c.Serverless != nil { // Save waits while it scales
+	if c.Kind().Elastic { // Save waits while it scales
 		return c.APIStatus() == records.StatusAvailable && !Saving(s, c)
 	}
 	return c.Status == records.StatusAvailable

@@ -49,7 +49,7 @@ func (ctl *controller) recordConditions(c *records.Cache) (changed bool) {
 
 func conditionEvents(s *state.State, c *records.Cache, n *records.Node, now []string, reason string) {
 	emit := func(format string, values ...any) {
-		if c.Serverless != nil { // it has no node events
+		if c.Kind().Gateway { // it has no node events
 			s.Event(c, format, values...)
 		} else {
 			s.NodeEvent(c, n.ID, format, values...)

@@ -232,9 +232,8 @@ func (ctl *controller) converge(c *records.Cache) (settled bool) {
 	} else if settled && c.Leased != needsLease(ctl.s, c) {
 		ctl.change(func(c *records.Cache) { c.Leased = needsLease(ctl.s, c) })
 	}
-	if ctl.relocate(c, settled); c.Serverless != nil {
-		settled = ctl.reconcileServerless(c, settled)
-	}
+	ctl.relocate(c, settled)
+	settled = driverOf(c).scale(ctl, c, settled)
 	if now := ctl.record(); now != c { // changed by a step or by an API action
 		return false
 	}
@@ -248,8 +247,8 @@ func (ctl *controller) converge(c *records.Cache) (settled bool) {
 	}
 	if settled && (c.Status == records.StatusCreating || c.Status == records.StatusModifying || c.Status == records.StatusFailed) {
 		ctl.finish(c)
-	} else if settled && !ctl.evacuate(c) {
-		ctl.upgrade(c)
+	} else if settled && c.Status == records.StatusAvailable && !ctl.evacuate(c) {
+		driverOf(c).maintain(ctl, c)
 	}
 	return settled
 }

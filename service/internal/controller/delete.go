@@ -76,7 +76,7 @@ func (ctl *controller) remove(m *member) bool {
 
 // deleteCache removes the nodes, endpoints and record of the cache. It reports whether that is complete.
 func (ctl *controller) deleteCache(c *records.Cache) bool {
-	if c.Serverless != nil && backups.Saving(ctl.s, c) { // its nodes are needed until then
+	if c.Kind().Elastic && backups.Saving(ctl.s, c) { // its nodes are needed until then
 		ctl.converge(c)
 		return false
 	}

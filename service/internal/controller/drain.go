@@ -1,6 +1,6 @@
 //go:build linux
 
-// Moving primaries and gateways off drained hosts. Replicas stay.
+// Moving primaries off drained hosts. Replicas stay.
 
 package controller
 
@@ -9,10 +9,10 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// evacuate starts the next move of a settled cache, and reports whether there is one. It also corrects the outcome of
+// evacuate starts the next move of an available cache, and reports whether there is one. It also corrects the outcome of
 // an election that had no other choice.
 func (ctl *controller) evacuate(c *records.Cache) bool {
-	if c.Status != records.StatusAvailable || c.Migration != nil {
+	if c.Migration != nil {
 		return false
 	}
 	for _, sh := range c.Shards {
@@ -29,9 +29,5 @@ func (ctl *controller) evacuate(c *records.Cache) bool {
 			return true
 		}
 	}
-	if c.Serverless == nil || c.Serverless.Draining != nil || !ctl.s.HostDrained(c.Serverless.Gateway.Host) {
-		return false
-	}
-	ctl.replaceGateway(c, "its host is drained")
-	return ctl.record() != c
+	return false
 }

@@ -37,6 +37,10 @@ func (clusterDriver) successor(*controller, *records.Cache, *records.Shard, *mem
 	return nil
 }
 
+func (clusterDriver) unfinished(ctl *controller, c *records.Cache, _ *records.Shard, n *records.Node) bool {
+	return !n.Joined && !ctl.belongs(c, n)
+}
+
 // reconcileCluster takes the next steps for a group in cluster mode, and reports whether none is left.
 func (ctl *controller) reconcileCluster(c *records.Cache) (done bool) {
 	done = true
@@ -87,7 +91,7 @@ func (ctl *controller) reconcileCluster(c *records.Cache) (done bool) {
 		if sh := c.Shard(w.Shard); sh == nil || sh.Node(w.Node) == nil || sh.Primary == w.Node {
 			ctl.change(func(c *records.Cache) { c.Switchover = nil })
 		} else {
-			driverOf(c).switchover(ctl, c, sh, sh.Node(w.Node))
+			ctl.failOverTo(sh, w.Node)
 		}
 		return false
 	}

@@ -20,16 +20,18 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-type memcachedDriver struct{}
+type memcachedDriver struct{ nodeBased }
 
 func (memcachedDriver) reconcile(ctl *controller, c *records.Cache) bool {
 	return ctl.reconcileShards(c)
 }
 
-func (memcachedDriver) route(ctl *controller, c *records.Cache, sh *records.Shard, to routes) {
-	if !ctl.draining(c, sh) {
-		to.add(c, sh.Endpoint, ctl.members[sh.Primary])
-		to.add(c, c.Configuration, ctl.members[sh.Primary])
+func (memcachedDriver) route(ctl *controller, c *records.Cache, to routes) {
+	for _, sh := range c.Shards {
+		if !ctl.draining(c, sh) {
+			to.add(c, sh.Endpoint, ctl.members[sh.Primary])
+			to.add(c, c.Configuration, ctl.members[sh.Primary])
+		}
 	}
 }
 
@@ -74,6 +76,14 @@ func (memcachedDriver) switchover(ctl *controller, c *records.Cache, sh *records
 // successor returns nil: only the controller changes the roles of Memcached nodes.
 func (memcachedDriver) successor(*controller, *records.Cache, *records.Shard, *member) *member {
 	return nil
+}
+
+func (memcachedDriver) unfinished(ctl *controller, c *records.Cache, sh *records.Shard, n *records.Node) bool {
+	if n.ID != sh.Primary {
+		return n.Rank() == records.RankEmpty
+	}
+	m := ctl.members[n.ID]
+	return len(c.Shards) > 1 && (m == nil || m.process == nil && !m.recovering)
 }
 
 // saslSettings requires clients to log in. Standbys and the service log in with the cache's secret.

@@ -23,21 +23,23 @@ import (
 
 // redisDriver is embedded in replicationDriver and clusterDriver. Both render the same settings, because a group has
 // nodes of both modes while cluster mode is being enabled.
-type redisDriver struct{}
+type redisDriver struct{ nodeBased }
 
-func (redisDriver) route(ctl *controller, c *records.Cache, sh *records.Shard, to routes) {
-	primary := ctl.members[sh.Primary]
-	if !primary.info.Replica || c.Migration != nil {
-		to.add(c, sh.Endpoint, primary)
-	}
-	for _, n := range sh.Nodes {
-		to.add(c, c.Configuration, ctl.members[n.ID])
-		if n.ID != sh.Primary && n.ServesReads() {
-			to.add(c, sh.Reader, ctl.members[n.ID])
+func (redisDriver) route(ctl *controller, c *records.Cache, to routes) {
+	for _, sh := range c.Shards {
+		primary := ctl.members[sh.Primary]
+		if !primary.info.Replica || c.Migration != nil {
+			to.add(c, sh.Endpoint, primary)
 		}
-	}
-	if len(to[c.HostPort(sh.Reader)]) == 0 {
-		to.add(c, sh.Reader, primary)
+		for _, n := range sh.Nodes {
+			to.add(c, c.Configuration, ctl.members[n.ID])
+			if n.ID != sh.Primary && n.ServesReads() {
+				to.add(c, sh.Reader, ctl.members[n.ID])
+			}
+		}
+		if len(to[c.HostPort(sh.Reader)]) == 0 {
+			to.add(c, sh.Reader, primary)
+		}
 	}
 }
 
@@ -65,7 +67,7 @@ func (redisDriver) configure(s *state.State, c *records.Cache, n *records.Node, 
 	} else if all["replica-announce-ip"] = n.Address; c.Compatible {
 		all["cluster-nodes"] = compatibleNodes(c)
 	}
-	if c.Published() && (c.Cluster || c.Compatible) {
+	if c.MapsEndpoints() {
 		all[endpointMapSetting] = endpointMap(c)
 	}
 	if c.SnapshotRetention > 0 { // the range of point-in-time restore

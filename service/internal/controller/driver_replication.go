@@ -55,3 +55,7 @@ func (replicationDriver) successor(ctl *controller, c *records.Cache, sh *record
 	}
 	return nil
 }
+
+func (replicationDriver) unfinished(_ *controller, _ *records.Cache, sh *records.Shard, n *records.Node) bool {
+	return n.ID != sh.Primary && n.Rank() == records.RankEmpty
+}

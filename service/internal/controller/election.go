@@ -122,7 +122,7 @@ func (ctl *controller) requiredRank(c *records.Cache, primary *member) records.R
 	if primary.hostLost {
 		givenUp = time.Since(primary.lostSince) > ctl.s.Options.ReplaceAfter
 	}
-	established := !c.Fresh && !c.Cluster
+	established := !c.Fresh && !c.Kind().Consensus
 	switch {
 	case established && !c.Kind().Persistent: // it would restart empty, and its standby would then sync to that
 		return records.RankEmpty
@@ -233,7 +233,7 @@ func (ctl *controller) startReplicas(c *records.Cache, sh *records.Shard) (more 
 
 // restartsFenced reports whether a replica may have more data than the disk of the shard's primary.
 func restartsFenced(c *records.Cache, sh *records.Shard) bool {
-	if !c.Kind().Persistent || c.Cluster || c.Enabling || c.Fresh || c.Migration != nil {
+	if c.Enabling || c.Fresh || c.Migration != nil {
 		return false
 	}
 	return slices.ContainsFunc(sh.Nodes, func(n *records.Node) bool { return n.ID != sh.Primary && n.Rank() > records.RankEmpty })

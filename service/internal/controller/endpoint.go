@@ -34,12 +34,11 @@ func (r routes) addListener(at string, m *member) {
 // listeners returns the desired routes of a cache.
 func (ctl *controller) listeners(c *records.Cache) routes {
 	wanted := routes{}
-	ctl.routeGateway(c, wanted)
 	for _, f := range c.RetiredAddresses {
 		wanted.add(c, f.Address, ctl.members[c.FallbackNode().ID])
 	}
+	driverOf(c).route(ctl, c, wanted)
 	for _, sh := range c.Shards {
-		driverOf(c).route(ctl, c, sh, wanted)
 		for _, n := range sh.Nodes { // a server binds its own address itself, but not its advertised port
 			if at := c.AdvertisedListener(n.Address); at != "" {
 				wanted.addListener(at, ctl.members[n.ID])

@@ -127,25 +127,3 @@ func (ctl *controller) drainGateway(c *records.Cache, current *member) {
 		m.stopping = m.stopping || m.process.Shutdown()
 	}
 }
-
-// routeGateway gives the endpoints to the gateway, or to its predecessor until it is up.
-func (ctl *controller) routeGateway(c *records.Cache, to routes) {
-	for _, n := range c.Gateways() {
-		for _, e := range c.ClientEndpoints() {
-			to.add(c, e.Address, ctl.members[n.ID])
-		}
-		if len(to[c.HostPort(n.Address)]) > 0 {
-			return
-		}
-	}
-}
-
-// gatewayFault returns why clients cannot reach a serverless cache, or "".
-func (ctl *controller) gatewayFault(c *records.Cache) string {
-	for _, n := range c.Gateways() {
-		if m := ctl.members[n.ID]; m == nil || m.serves() {
-			return ""
-		}
-	}
-	return "gateway " + c.Serverless.Gateway.ID + " does not respond"
-}

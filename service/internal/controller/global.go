@@ -51,7 +51,7 @@ func configureMember(s *state.State, c *records.Cache, n *records.Node, all map[
 // upstreamOf returns the address from which a node replicates while it is the primary of its shard, or "". A node
 // outside the cluster is a primary too, and must stay empty.
 func upstreamOf(c *records.Cache, n *records.Node) string {
-	if !c.Membership.Secondary() || c.Cluster && (!n.Joined || n.Leaving) {
+	if !c.Membership.Secondary() || c.Kind().Consensus && (!n.Joined || n.Leaving) {
 		return ""
 	}
 	sh, _ := c.Find(n.ID)

@@ -6,6 +6,7 @@ package controller
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cachesrv/cachesrv/core"
@@ -45,12 +46,16 @@ func (ctl *controller) watchHealth(c *records.Cache, now time.Time) {
 	ctl.s.Observed.SetImpaired(records.KeyOf(c), impaired)
 }
 
+// mayServe reports whether a process serves, or has not been observed yet.
+func (ctl *controller) mayServe(n *records.Node) bool {
+	m := ctl.members[n.ID]
+	return m == nil || m.serves()
+}
+
 // fault returns why a cache does not serve all of its keys, or "". A replica that is down or syncing is not a fault.
 func (ctl *controller) fault(c *records.Cache) string {
-	if c.Serverless != nil {
-		if fault := ctl.gatewayFault(c); fault != "" {
-			return fault
-		}
+	if gateways := c.Gateways(); len(gateways) > 0 && !slices.ContainsFunc(gateways, ctl.mayServe) {
+		return "gateway " + c.Gateway().ID + " does not respond"
 	}
 	var witness *member
 	for _, sh := range c.Shards {

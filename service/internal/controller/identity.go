@@ -19,7 +19,7 @@ const identitySetting = "replication-identity"
 // configureIdentity adds the identity, unless the node's host runs an earlier release. An online migration has none,
 // because the data comes from outside the service.
 func configureIdentity(s *state.State, c *records.Cache, n *records.Node, all map[string]string) {
-	if h := s.Hosts().Rows[n.Host]; h != nil && !h.Identities || c.Cluster && !c.Enabling || c.Migration != nil {
+	if h := s.Hosts().Rows[n.Host]; h != nil && !h.Identities || c.Kind().Consensus && !c.Enabling || c.Migration != nil {
 		return
 	}
 	sh, _ := c.Find(n.ID)

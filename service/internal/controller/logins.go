@@ -58,7 +58,7 @@ func (m *Manager) WatchAccessKeys() {
 
 // loginTarget returns the cache as its tokens name it.
 func loginTarget(s *state.State, c *records.Cache) access.Target {
-	return access.Target{Name: c.ID, Region: s.Options.Region, Serverless: c.Serverless != nil}
+	return access.Target{Name: c.ID, Region: s.Options.Region, Serverless: records.KeyOf(c).Serverless}
 }
 
 // grantLines returns the lines that admit access keys as the cache's IAM users. They are rendered and compared as the

@@ -39,7 +39,7 @@ func (ctl *controller) relocate(c *records.Cache, settled bool) {
 			}
 			// The replica of a new shard has no data yet, and the slots wait for it.
 			gone := m.hostLost && (time.Since(m.lostSince) > ctl.s.Options.ReplaceAfter || awaitsSlots(c, sh))
-			crowded := settled && c.Status == records.StatusAvailable && !c.Cluster && slices.ContainsFunc(sh.Nodes, func(o *records.Node) bool { return o != n && o.Host == n.Host })
+			crowded := settled && c.Status == records.StatusAvailable && !c.Kind().Consensus && slices.ContainsFunc(sh.Nodes, func(o *records.Node) bool { return o != n && o.Host == n.Host })
 			if (gone || crowded) && ctl.move(c, sh, n) {
 				return
 			}

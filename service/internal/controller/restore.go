@@ -102,10 +102,17 @@ func (ctl *controller) placeData(c *records.Cache, sh *records.Shard, m *member)
 	switch {
 	case c.StagedData == "":
 		return backups.LinkSnapshot(ctl.s, c, sh, m.dir)
-	case c.Cluster:
+	case c.Kind().Slotted:
 		return datadir.LinkFiles(c.DataOf(sh), m.dir)
 	}
 	return datadir.MoveFiles(c.DataOf(sh), m.dir)
+}
+
+// room is the memory that a shard has for its initial data.
+type room struct {
+	limit   int64  // the most that it can get
+	granted int64  // data beyond this is checked again, because the shard has yet to grow
+	advice  string // completes "needs more than the <limit> that"
 }
 
 // restoreFits watches the primaries of a new cache while they load, and fails the cache if the data exceeds maxmemory.
@@ -119,11 +126,7 @@ func (ctl *controller) restoreFits(c *records.Cache) bool {
 		if !m.info.Responding || m.conn == nil || m.restoreChecked {
 			continue
 		}
-		limit := ctl.s.MaxMemory(c)
-		advice := c.NodeType + " has for data. Delete it, and restore into a larger node type or more node groups"
-		if c.Serverless != nil {
-			limit, advice = ctl.restoreLimit(c, sh), "its maximum and its hosts allow. Delete it, and raise the maximum or make room"
-		}
+		r := driverOf(c).restoreRoom(ctl, c, sh)
 		text, err := m.conn.Do(machine.PollTimeout, "INFO", "memory", "stats")
 		if err != nil {
 			m.disconnect()
@@ -131,11 +134,11 @@ func (ctl *controller) restoreFits(c *records.Cache) bool {
 		}
 		// A cache that was full must be restorable into the same node type, where its data may take a little more.
 		used := machine.InfoNumber(text, "used_memory") - machine.InfoNumber(text, "mem_clients_normal")
-		if m.info.Loading && used > max(c.Memory, limit+limit/4) || !m.info.Loading && (used > limit+limit/100 || machine.InfoNumber(text, "evicted_keys") > 0) {
-			ctl.reject(c, fmt.Sprintf("the data of node group %s needs more than the %s that %s", sh.ID, state.Mib(limit), advice))
+		if m.info.Loading && used > max(c.Memory, r.limit+r.limit/4) || !m.info.Loading && (used > r.limit+r.limit/100 || machine.InfoNumber(text, "evicted_keys") > 0) {
+			ctl.reject(c, fmt.Sprintf("the data of node group %s needs more than the %s that %s", sh.ID, state.Mib(r.limit), r.advice))
 			return false
 		}
-		m.restoreChecked = !m.info.Loading && (c.Serverless == nil || used <= sh.Limit)
+		m.restoreChecked = !m.info.Loading && used <= r.granted
 	}
 	return true
 }

@@ -31,7 +31,7 @@ type stallWatch struct {
 // progressKey returns a string that changes with each step of an operation.
 func progressKey(c *records.Cache) string {
 	var b strings.Builder
-	fmt.Fprint(&b, c.Status, c.Switchover, len(c.Reboot), c.Rewrite, c.Formed, c.Unbalanced, c.RollingBack, c.Enabling, c.Cluster, c.Migration, c.Changes)
+	fmt.Fprint(&b, c.Status, c.Switchover, len(c.Reboot), c.Rewrite, c.Formed, c.Unbalanced, c.RollingBack, c.Enabling, c.Kind().Slotted, c.Migration, c.Changes)
 	for _, sh := range c.Shards {
 		fmt.Fprint(&b, sh.Slots)
 		for _, n := range sh.Nodes {
@@ -107,17 +107,7 @@ func (ctl *controller) rollBack(c *records.Cache, why string) {
 // unfinishedNodes are the nodes that the operation has added, and that certainly hold no data of their own.
 func (ctl *controller) unfinishedNodes(c *records.Cache) (ids []string) {
 	for _, id := range c.Added {
-		switch sh, n := c.Find(id); {
-		case n == nil:
-		case c.Cluster:
-			if !n.Joined && !ctl.belongs(c, n) {
-				ids = append(ids, id)
-			}
-		case id == sh.Primary: // a new node of a memcached
-			if m := ctl.members[id]; c.Kind().Partitioned && len(c.Shards) > 1 && (m == nil || m.process == nil && !m.recovering) {
-				ids = append(ids, id)
-			}
-		case n.Rank() == records.RankEmpty:
+		if sh, n := c.Find(id); n != nil && driverOf(c).unfinished(ctl, c, sh, n) {
 			ids = append(ids, id)
 		}
 	}
@@ -130,9 +120,7 @@ func rollBackRecord(c *records.Cache, unfinished []string) string {
 		c.Status = records.StatusFailed
 		return "The cache has failed."
 	}
-	if c.Serverless != nil {
-		c.Serverless.PausedUntil = time.Now().Add(scalingPause).UTC()
-	}
+	driverOf(c).rolledBack(c)
 	if c.Enabling && c.Clustered(c.Shards[0].Node(c.Shards[0].Primary)) {
 		return "The primary is already in cluster mode, which cannot be undone: the modification continues."
 	}

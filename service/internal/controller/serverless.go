@@ -1,14 +1,12 @@
 //go:build linux
 
-// Serverless caches. Their nodes are run by the drivers of replication groups; this file sizes them, by carrying out
-// the plans of package sizing.
+// Sizing serverless caches, by carrying out the plans of package sizing.
 
 package controller
 
 import (
 	"cmp"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/cachesrv/cachesrv/service/internal/actions"
@@ -18,55 +16,10 @@ import (
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-const (
-	// writeWait is how long a node holds a write while its limit cannot be raised yet, as during a move.
-	writeWait = 30 * time.Second
-	// scalingPause follows a move or resharding that has been rolled back, or could not be started.
-	scalingPause = 10 * time.Minute
-)
+// scalingPause follows a move or resharding that has been rolled back, or could not be started.
+const scalingPause = 10 * time.Minute
 
-// configureServerless overrides the settings of a serverless cache's node.
-func configureServerless(c *records.Cache, n *records.Node, all map[string]string) {
-	sh, _ := c.Find(n.ID)
-	all["maxmemory"], all["databases"] = strconv.FormatInt(sh.Limit, 10), "1"
-	all["maxmemory-policy"], all["maxmemory-wait"] = "noeviction", strconv.FormatInt(writeWait.Milliseconds(), 10)
-	if sh.Evicting && !evictionSuspended(c, n) {
-		if all["maxmemory-policy"] = "volatile-lru"; c.Serverless.Memcached {
-			all["maxmemory-policy"] = "allkeys-lru"
-		}
-	}
-	all["repl-idle-ack-period"], all["repl-ping-replica-period"] = "20", "20" // so that an idle node sleeps
-	delete(all, "aof-history-seconds")                                        // there is no point-in-time restore
-	// The gateway announces the topology to clients, and needs the nodes' own addresses in redirections.
-	delete(all, "cluster-nodes")
-	delete(all, endpointMapSetting)
-}
-
-// reconcileServerless takes the next steps with the gateway and the size. settled is the outcome of the steps so far,
-// and the result includes it.
-func (ctl *controller) reconcileServerless(c *records.Cache, settled bool) bool {
-	settled = ctl.reconcileGateway(c) && settled
-	if ctl.measure(c) {
-		ctl.resize(c, settled)
-	}
-	switch m := ctl.members[c.Serverless.Gateway.ID]; {
-	case ctl.record() != c:
-		return false
-	case c.Serverless.Modifying && ctl.applied.record == c:
-		ctl.changeUnchanged(c, func(s *state.State, c *records.Cache) error {
-			c.Serverless.Modifying = false
-			s.Event(c, "%s modified", c.Title())
-			return nil
-		})
-	case !settled:
-	case slices.ContainsFunc(c.Processes(), isReplaced):
-		ctl.advanceMove(c)
-		return false
-	case c.Status == records.StatusAvailable && c.Serverless.Draining == nil && m.up() && m.machine.Outdated(m.process) && len(ctl.outdatedNodes(c)) == 0:
-		ctl.replaceGateway(c, "it is upgrading to the installed version")
-	}
-	return settled
-}
+func pauseScaling(c *records.Cache) { c.Serverless.PausedUntil = time.Now().Add(scalingPause).UTC() }
 
 func isReplaced(n *records.Node) bool { return n.Replaced }
 
@@ -109,7 +62,7 @@ func (ctl *controller) resize(c *records.Cache, settled bool) {
 	})
 	if refused != nil { // as for lack of addresses; the next plan has no step, so that its limits can be committed
 		ctl.changeUnchanged(c, func(s *state.State, c *records.Cache) error {
-			c.Serverless.PausedUntil = time.Now().Add(scalingPause).UTC()
+			pauseScaling(c)
 			s.Event(c, "%s cannot get more nodes: %v", c.Title(), refused)
 			return nil
 		})
@@ -119,7 +72,7 @@ func (ctl *controller) resize(c *records.Cache, settled bool) {
 // sizingInput describes a cache and the hosts.
 func (ctl *controller) sizingInput(s *state.State, c *records.Cache, settled bool) sizing.Cache {
 	in := sizing.Cache{Phase: ctl.phase(s, c, settled), Min: int64(c.Serverless.MinStorageGB) << 30, Max: int64(c.Serverless.MaxStorageGB) << 30,
-		ShardSize: cmp.Or(s.Options.ServerlessShardSize, state.DefaultShardSize), MinShards: 1, Cluster: c.Cluster,
+		ShardSize: cmp.Or(s.Options.ServerlessShardSize, state.DefaultShardSize), MinShards: 1, Cluster: c.Kind().Slotted,
 		FreeTotal: actions.FreeMemory(s), Free: map[string]int64{}, Lost: map[string]bool{}}
 	if s.MultiHost() { // a cluster of two nodes has one voter, so it would not survive the loss of that host
 		in.MinShards = 2
@@ -172,7 +125,7 @@ func startStep(s *state.State, c *records.Cache, plan sizing.Plan) error {
 		s.Event(c, "%s is moving a node of shard %s to host %s, which has room for it to grow", c.Title(), sh.ID, s.Hosts().Rows[plan.Move.To].Address)
 		_, err := actions.AddServerlessNode(s, c, sh, plan.Move.To)
 		return err
-	case !c.Cluster: // a later plan adds the shards
+	case !c.Kind().Slotted: // a later plan adds the shards
 		s.Event(c, "%s is preparing for more shards", c.Title())
 		return startEnabling(s, c)
 	}
@@ -236,7 +189,7 @@ func (ctl *controller) advanceMove(c *records.Cache) {
 		case lost >= 0 && !ctl.members[id].hostLost: // the lost node goes instead, so that two copies remain
 			old.Replaced, sh.Nodes[lost].Replaced = false, true
 			return nil
-		case id == sh.Primary && !c.Cluster: // in cluster mode, leave does this
+		case id == sh.Primary && !c.Kind().Consensus: // in cluster mode, leave does this
 			if to := ctl.handoverTarget(sh); to != nil {
 				c.Switchover = &records.Switchover{Shard: sh.ID, Node: to.ID}
 			}
@@ -248,15 +201,4 @@ func (ctl *controller) advanceMove(c *records.Cache) {
 		}
 		return nil
 	})
-}
-
-// restoreLimit returns the highest limit that a shard of a new serverless cache can get.
-func (ctl *controller) restoreLimit(c *records.Cache, sh *records.Shard) int64 {
-	if sh.Evicting {
-		return sh.Limit
-	}
-	if len(ctl.usage.shards) != len(c.Shards) { // not all have been measured yet
-		return sizing.Unlimited
-	}
-	return sizing.Reach(ctl.sizingInput(ctl.s.Pin(), c, false), slices.Index(c.Shards, sh))
 }

@@ -71,7 +71,7 @@ func (ctl *controller) measure(c *records.Cache) (known bool) {
 			wanted = max(wanted, ctl.members[n.ID].wantedMemory(c))
 		}
 		u := all.shards[sh.ID]
-		if u == nil && c.Cluster && sh.Slots == "" { // a new shard must not hold up the growth of the others
+		if u == nil && c.Kind().Slotted && sh.Slots == "" { // a new shard must not hold up the growth of the others
 			u = &shardUsage{peaks: [2]int64{sh.Limit}, rotatedAt: now}
 			all.shards[sh.ID] = u
 		}

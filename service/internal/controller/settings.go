@@ -46,9 +46,7 @@ func nodeSettings(s *state.State, c *records.Cache, n *records.Node) map[string]
 		all["maxmemory-policy"] = "noeviction"
 	}
 	configureIdentity(s, c, n, all)
-	if driverOf(c).configure(s, c, n, all); c.Serverless != nil {
-		configureServerless(c, n, all)
-	}
+	driverOf(c).configure(s, c, n, all)
 	return all
 }
 
@@ -92,7 +90,7 @@ func renderFiles(s *state.State, c *records.Cache, n *records.Node, omit ...stri
 func (m *member) certify(by *ca.Authority, c *records.Cache) error {
 	hosts := c.Addresses()
 	if c.IsGateway(m.id) {
-		hosts = []string{c.Serverless.Gateway.Address}
+		hosts = []string{c.Gateway().Address}
 	}
 	if _, err := by.Issue(m.dir, append(hosts, c.PublishedHosts(m.id)...)...); err != nil {
 		return err
@@ -115,7 +113,7 @@ func (m *member) lacksHosts(c *records.Cache) bool {
 // unknownSettings returns the settings to withhold from a running server of an earlier release, which would otherwise
 // reject its whole file.
 func (m *member) unknownSettings(c *records.Cache) ([]string, error) {
-	if !c.Published() || c.Serverless != nil || !c.Cluster && !c.Compatible || strings.Contains(m.settings, endpointMapSetting) {
+	if !c.MapsEndpoints() || strings.Contains(m.settings, endpointMapSetting) {
 		return nil, nil
 	}
 	if m.conn == nil {

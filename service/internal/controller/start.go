@@ -21,7 +21,7 @@ func (ctl *controller) start(c *records.Cache, sh *records.Shard, n *records.Nod
 	if m.recovering && m.failures == 0 {
 		ctl.s.NodeEvent(c, n.ID, "Recovering cache nodes %s", n.ID)
 	}
-	if n.ID != sh.Primary && !c.Cluster {
+	if n.ID != sh.Primary && !c.Kind().Consensus {
 		_, now := ctl.record().Find(n.ID) // the record may have changed in this reconcile
 		if now == nil {
 			return

@@ -49,14 +49,7 @@ func (ctl *controller) trackUpdate(c *records.Cache, outdated []string) (due boo
 
 // upgrade takes the next step of a rolling upgrade: the replicas restart, one of them is promoted in a switchover, and
 // the former primary restarts last. No write is lost. A shard without a replica is briefly unavailable.
-func (ctl *controller) upgrade(c *records.Cache) {
-	if c.Status != records.StatusAvailable {
-		return
-	}
-	outdated := ctl.outdatedNodes(c)
-	if c.Serverless == nil && !ctl.trackUpdate(c, outdated) { // a serverless cache has no window, and is upgraded at once
-		return
-	}
+func (ctl *controller) upgrade(c *records.Cache, outdated []string) {
 	if !ctl.upgradedAreReady(c, outdated) {
 		return
 	}

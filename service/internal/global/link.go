@@ -97,7 +97,7 @@ func Parameters(s *state.State, g *records.GlobalDatastore) *records.ParameterGr
 // HasSpec reports whether the record of the local group agrees with the spec. It ignores the values of the parameters.
 func HasSpec(s *state.State, g *records.GlobalDatastore, c *records.Cache) bool {
 	spec := &g.Spec
-	return c.Engine == spec.Engine && c.Version == spec.Version && c.NodeType == spec.NodeType && (c.AutomaticFailover || c.Cluster) == spec.AutomaticFailover &&
+	return c.Engine == spec.Engine && c.Version == spec.Version && c.NodeType == spec.NodeType && c.HasAutomaticFailover() == spec.AutomaticFailover &&
 		c.Parameters == Parameters(s, g).Name
 }
 

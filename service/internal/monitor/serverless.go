@@ -35,7 +35,7 @@ type totals struct {
 func (o *collector) takeServerless(all []*sample) (nodeBased []*sample, figures map[string]map[string]float64) {
 	figures = map[string]map[string]float64{}
 	for _, a := range all {
-		if a.cache.Serverless == nil {
+		if !a.cache.Kind().Gateway {
 			nodeBased = append(nodeBased, a)
 		} else if a.link != nil {
 			o.links[a.node.ID], figures[a.node.ID] = a.link, a.Figures
@@ -48,7 +48,7 @@ func (o *collector) takeServerless(all []*sample) (nodeBased []*sample, figures 
 func (o *collector) serverlessReadings(caches []*records.Cache, samples map[string]map[string]float64, now time.Time) (list []metrics.Reading) {
 	kept := map[string]*totals{}
 	for _, c := range caches {
-		if c.Serverless == nil {
+		if !c.Kind().Gateway {
 			continue
 		}
 		t := o.totals[c.ID]

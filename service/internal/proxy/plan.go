@@ -57,7 +57,7 @@ func planFor(host string, caches []*records.Cache) *plan {
 			for _, n := range sh.Nodes {
 				at := []string{c.HostPort(n.Address)}
 				p.of[at[0]] = c
-				if c.Cluster { // the cluster bus has a port of its own
+				if c.Kind().Consensus { // the cluster bus has a port of its own
 					at = append(at, net.JoinHostPort(n.Address, strconv.Itoa(quorum.ControlPort(c.Port))))
 				}
 				for _, address := range at {
@@ -76,9 +76,7 @@ func planFor(host string, caches []*records.Cache) *plan {
 			all = append(all, sh.Nodes...)
 		}
 		point(c.Configuration, all)
-		if c.Serverless != nil {
-			p.addGateway(host, c)
-		}
+		p.addGateway(host, c)
 		for _, f := range c.RetiredAddresses {
 			point(f.Address, []*records.Node{c.FallbackNode()})
 		}
@@ -86,11 +84,10 @@ func planFor(host string, caches []*records.Cache) *plan {
 	return p
 }
 
-// addGateway adds the endpoints of a serverless cache.
+// addGateway adds the endpoints of a cache's gateway, if it has one.
 func (p *plan) addGateway(host string, c *records.Cache) {
-	on := c.Serverless.Gateway.Host
-	for _, e := range c.ClientEndpoints() {
-		own := c.HostPort(e.Address)
+	for _, e := range c.GatewayEndpoints() {
+		on, own := c.Gateway().Host, c.HostPort(e.Address)
 		if on == host {
 			p.own[own] = true
 			continue

@@ -199,16 +199,6 @@ func (c *Cache) CopyAs(id string) *Cache {
 	return &n
 }
 
-func (c *Cache) SourceType() string {
-	if c.Serverless != nil {
-		return "serverless-cache"
-	}
-	if c.Group {
-		return "replication-group"
-	}
-	return "cache-cluster"
-}
-
 func (c *Cache) Shard(id string) *Shard {
 	for _, sh := range c.Shards {
 		if sh.ID == id {
@@ -272,8 +262,8 @@ func (c *Cache) Addresses() (list []string) {
 	for _, f := range c.RetiredAddresses {
 		list = append(list, f.Address)
 	}
-	if c.Serverless != nil {
-		list = append(list, c.Serverless.Gateway.Address, c.ReaderAddress())
+	for _, e := range c.GatewayEndpoints() {
+		list = append(list, e.Address)
 	}
 	return append(list, c.Configuration)
 }
@@ -285,14 +275,11 @@ func (c *Cache) HostPort(address string) string {
 
 // NodeName returns the ID of the n-th node.
 func (c *Cache) NodeName(sh *Shard, n int) string {
-	id := c.ID
-	if c.Serverless != nil {
-		id += serverlessInfix
-	}
+	id := c.ID + c.namespace().infix
 	switch {
 	case c.Kind().Partitioned:
 		return c.ID + "." + sh.ID // names that callers choose cannot contain a dot
-	case c.Cluster:
+	case c.Kind().Slotted:
 		return fmt.Sprintf("%s-%s-%03d", id, sh.ID, n)
 	}
 	return fmt.Sprintf("%s-%03d", id, n)
@@ -304,34 +291,15 @@ func (c *Cache) upgradeRecord() {
 	c.Fresh = c.Fresh || hasSource && (c.Status == StatusCreating || c.Status == StatusFailed)
 }
 
-func (c *Cache) Title() string {
-	if c.Serverless != nil {
-		return "Serverless cache " + c.ID
-	}
-	if c.Group {
-		return fmt.Sprintf("Replication group %s", c.ID)
-	}
-	return "Cache cluster"
-}
-
 func (c *Cache) AddTo(used map[string]int64) {
 	for _, sh := range c.Shards {
 		for _, n := range sh.Nodes {
 			used[n.Host] += c.MemoryOf(sh)
 		}
 	}
-	if c.Serverless != nil {
-		used[c.Serverless.Gateway.Host] += GatewayMemory
+	if gw := c.Gateway(); gw != nil {
+		used[gw.Host] += GatewayMemory
 	}
 }
-
-// Key identifies a cache. Replication groups, cache clusters and serverless caches have separate namespaces.
-type Key struct {
-	Group      bool
-	Id         string
-	Serverless bool `json:",omitempty"`
-}
-
-func KeyOf(c *Cache) Key { return Key{c.Group, c.ID, c.Serverless != nil} }
 
 func PortOf(c *Cache) string { return strconv.Itoa(c.Port) }

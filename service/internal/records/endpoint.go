@@ -33,10 +33,8 @@ func (c *Cache) ClientEndpoints() (list []ClientEndpoint) {
 			list = append(list, ClientEndpoint{address, name, nodes})
 		}
 	}
-	if c.Serverless != nil {
-		add(c.Serverless.Gateway.Address, c.ID+serverlessInfix, c.Serverless.Gateway)
-		add(c.ReaderAddress(), "", c.Serverless.Gateway)
-		return list
+	if c.Kind().Gateway {
+		return c.GatewayEndpoints()
 	}
 	if c.Kind().Partitioned {
 		add(c.Configuration, c.ID+".cfg") // ElastiCache's clients enable auto discovery for names that contain ".cfg."
@@ -82,6 +80,12 @@ func (sh *Shard) Readers() (list []*Node) {
 
 // Published reports whether clients get other endpoints than the cache's addresses.
 func (c *Cache) Published() bool { return c.Public.Advertise != "" || c.Public.Domain != "" }
+
+// MapsEndpoints reports whether the nodes must announce their published endpoints to cluster clients. A gateway
+// announces the topology itself, and needs the nodes' own addresses in redirections.
+func (c *Cache) MapsEndpoints() bool {
+	return c.Published() && c.ServesClusterClients() && !c.Kind().Gateway
+}
 
 // EndpointOf returns the host and port that clients get for an address of the cache.
 func (c *Cache) EndpointOf(address string) (host string, port int) {

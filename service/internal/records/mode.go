@@ -34,6 +34,15 @@ func (c *Cache) Mode() string {
 	return ModeDisabled
 }
 
+// ServesClusterClients reports whether the mode is enabled or compatible.
+func (c *Cache) ServesClusterClients() bool { return c.Mode() != ModeDisabled }
+
+// HasAutomaticFailover reports whether automatic failover is on. It cannot be off where the nodes elect their primaries.
+func (c *Cache) HasAutomaticFailover() bool { return c.AutomaticFailover || c.Kind().Consensus }
+
+// NeedsReplica reports whether each shard must keep a replica, because automatic failover has been chosen.
+func (c *Cache) NeedsReplica() bool { return c.AutomaticFailover && !c.Kind().Consensus }
+
 // Clustered reports whether a node runs in cluster mode.
 func (c *Cache) Clustered(n *Node) bool { return n.ClusterMode || c.Cluster && !c.Enabling }
 

@@ -61,8 +61,8 @@ func (a NetworkRules) LimitsOf(c *Cache) (list []*Network) {
 	names := c.SecurityGroups
 	if g := a.Subnets[c.SubnetGroup]; len(names) == 0 && g != nil {
 		names = g.Subnets
-	} else if len(names) == 0 && c.Serverless != nil {
-		names = c.Serverless.Subnets
+	} else if len(names) == 0 {
+		names = c.serverless().Subnets
 	}
 	for _, name := range names {
 		if n := a.Networks[strings.ToLower(name)]; n != nil {
@@ -95,9 +95,9 @@ func (a NetworkRules) AllowFrom(c *Cache) string {
 	return withOwnAddresses(c, list)
 }
 
-// NodesAllowFrom is AllowFrom for a cache's nodes. Those of a serverless cache admit no clients.
+// NodesAllowFrom is AllowFrom for a cache's nodes. Those behind a gateway admit no clients.
 func (a NetworkRules) NodesAllowFrom(c *Cache) string {
-	if c.Serverless != nil {
+	if c.Kind().Gateway {
 		return withOwnAddresses(c, nil)
 	}
 	return a.AllowFrom(c)

@@ -84,7 +84,7 @@ func (sh *Shard) Staying() (list []*Node) {
 
 // RetireNode removes a node, or marks it as leaving in cluster mode.
 func (c *Cache) RetireNode(sh *Shard, n *Node) {
-	if c.Cluster {
+	if c.Kind().Consensus {
 		n.Leaving = true
 		return
 	}

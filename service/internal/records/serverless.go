@@ -5,6 +5,7 @@
 package records
 
 import (
+	"cmp"
 	"net"
 	"slices"
 	"strconv"
@@ -26,6 +27,11 @@ type Serverless struct {
 	// PausedUntil delays the next move or resharding after one has been rolled back.
 	PausedUntil time.Time `json:",omitzero"`
 }
+
+// serverless returns the serverless part of the record for reading. That of a node-based cache is empty.
+func (c *Cache) serverless() *Serverless { return cmp.Or(c.Serverless, &notServerless) }
+
+var notServerless Serverless
 
 // UsageLimits are the CacheUsageLimits of the API. 0 means that a limit is not set.
 type UsageLimits struct {
@@ -52,28 +58,22 @@ func NodeMemory(limit int64) int64 { return limit + limit/3 }
 
 // MemoryOf returns the memory that is reserved for each node of a shard.
 func (c *Cache) MemoryOf(sh *Shard) int64 {
-	if c.Serverless != nil {
+	if c.Kind().Elastic {
 		return NodeMemory(sh.Limit)
 	}
 	return c.Memory
 }
 
-// serverlessInfix is in the names of nodes and endpoints. The names that callers choose cannot contain a dot.
-const serverlessInfix = ".serverless"
-
 // NewGateway gives a serverless cache a gateway with a new ID, which has yet to be placed on a host.
 func (c *Cache) NewGateway(address string, now time.Time) {
 	c.Serverless.Gateways++
-	id := c.ID + serverlessInfix + "-gateway-" + strconv.Itoa(c.Serverless.Gateways)
+	id := c.ID + c.namespace().infix + "-gateway-" + strconv.Itoa(c.Serverless.Gateways)
 	c.Serverless.Gateway = &Node{ID: id, Address: address, Created: now.UTC()}
 }
 
-// ServerlessKey returns the key of the serverless cache with a name.
-func ServerlessKey(name string) Key { return Key{Group: true, Id: name, Serverless: true} }
-
 // APIEngine returns the engine that clients see.
 func (c *Cache) APIEngine() string {
-	if c.Serverless != nil && c.Serverless.Memcached {
+	if c.serverless().Memcached {
 		return EngineMemcached
 	}
 	return c.Engine
@@ -91,7 +91,7 @@ func (c *Cache) MajorVersion() string {
 // Scaling reports whether the nodes or shards of a serverless cache are changing, which they continue to do while its
 // deletion waits for a snapshot.
 func (c *Cache) Scaling() bool {
-	return c.Serverless != nil && (c.Status == StatusModifying || c.Unbalanced || c.Enabling ||
+	return c.Kind().Elastic && (c.Status == StatusModifying || c.Unbalanced || c.Enabling ||
 		slices.ContainsFunc(c.Processes(), func(n *Node) bool { return n.Leaving || n.Replaced }))
 }
 
@@ -108,7 +108,7 @@ func (c *Cache) APIStatus() string {
 
 // ClientPort returns the port of the cache's endpoint.
 func (c *Cache) ClientPort() int {
-	if c.Serverless != nil {
+	if c.Kind().Gateway {
 		return KindOf(c.APIEngine()).DefaultPort
 	}
 	return c.Port
@@ -122,25 +122,36 @@ func (c *Cache) ReaderAddress() string {
 
 // splitAddress returns the IP address and the port behind one of the cache's addresses.
 func (c *Cache) splitAddress(address string) (ip string, port int) {
-	switch {
-	case c.Serverless == nil || c.Serverless.Gateway == nil:
-	case address == c.Serverless.Gateway.Address:
+	switch gw := c.Gateway(); {
+	case gw == nil:
+	case address == gw.Address:
 		return address, c.ClientPort()
 	case address == c.ReaderAddress():
-		return c.Serverless.Gateway.Address, c.ClientPort() + 1
+		return gw.Address, c.ClientPort() + 1
 	}
 	return address, c.Port
 }
 
-// Gateways returns the gateway of a serverless cache, and its predecessor while that drains.
-func (c *Cache) Gateways() []*Node {
-	switch {
-	case c.Serverless == nil:
-		return nil
-	case c.Serverless.Draining != nil:
-		return []*Node{c.Serverless.Gateway, c.Serverless.Draining}
+// Gateway returns the current gateway, or nil if clients connect to the nodes.
+func (c *Cache) Gateway() *Node { return c.serverless().Gateway }
+
+// Gateways returns the current gateway, if any, and its predecessor while that drains.
+func (c *Cache) Gateways() (list []*Node) {
+	for _, n := range []*Node{c.Gateway(), c.serverless().Draining} {
+		if n != nil {
+			list = append(list, n)
+		}
 	}
-	return []*Node{c.Serverless.Gateway}
+	return list
+}
+
+// GatewayEndpoints returns the endpoint and the reader endpoint of the gateway, if there is one.
+func (c *Cache) GatewayEndpoints() []ClientEndpoint {
+	gw := c.Gateway()
+	if gw == nil {
+		return nil
+	}
+	return []ClientEndpoint{{gw.Address, c.ID + c.namespace().infix, []*Node{gw}}, {c.ReaderAddress(), "", []*Node{gw}}}
 }
 
 // IsGateway reports whether an ID is that of a gateway of the cache.

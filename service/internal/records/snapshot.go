@@ -29,7 +29,7 @@ type PointInTime struct {
 
 // DataOf returns the directory with a shard's staged data, or "" if there is none.
 func (c *Cache) DataOf(sh *Shard) string {
-	if c.StagedData == "" || !c.Cluster {
+	if c.StagedData == "" || !c.Kind().Slotted {
 		return c.StagedData
 	}
 	return filepath.Join(c.StagedData, sh.ID)

@@ -25,8 +25,8 @@ func endpointsOf(c *records.Cache) map[string]*string {
 			all["node "+n.ID] = &n.Address
 		}
 	}
-	if c.Serverless != nil {
-		all["gateway"] = &c.Serverless.Gateway.Address
+	if gw := c.Gateway(); gw != nil {
+		all["gateway"] = &gw.Address
 	}
 	maps.DeleteFunc(all, func(_ string, address *string) bool { return *address == "" })
 	return all

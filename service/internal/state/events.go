@@ -41,14 +41,14 @@ func (s *State) Event(c *records.Cache, format string, values ...any) {
 
 // FailoverEvent records an event if automatic failover has been enabled or disabled.
 func (s *State) FailoverEvent(c *records.Cache, before bool) {
-	if c.AutomaticFailover != before && c.Serverless == nil {
+	if c.AutomaticFailover != before && !c.Kind().Gateway {
 		s.Event(c, "Automatic failover has been turned %s for replication group %s", map[bool]string{true: "on", false: "off"}[c.AutomaticFailover], c.ID)
 	}
 }
 
 func (s *State) NodeEvent(c *records.Cache, node, format string, values ...any) {
 	text := fmt.Sprintf(format, values...)
-	if c.Serverless != nil { // its nodes are not in the API
+	if c.Kind().Gateway { // its nodes are not in the API
 		s.BeforePublish(func() { s.Log.Info(text, "cache", c.ID) })
 		return
 	}

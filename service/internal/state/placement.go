@@ -37,8 +37,9 @@ func (s *State) PlaceNodes(c *records.Cache) error {
 	for id, memory := range before {
 		used[id] -= memory
 	}
-	if old != nil && c.Serverless != nil && c.Serverless.Gateway.Host != old.Serverless.Gateway.Host {
-		before[c.Serverless.Gateway.Host] += records.GatewayMemory // a lost gateway is replaced even on a full host
+	gw := c.Gateway()
+	if old != nil && gw != nil && gw.Host != old.Gateway().Host {
+		before[gw.Host] += records.GatewayMemory // a lost gateway is replaced even on a full host
 	}
 	now := map[string]int64{}
 	c.AddTo(now)
@@ -63,8 +64,8 @@ func (s *State) PlaceNodes(c *records.Cache) error {
 			}
 		}
 	}
-	if c.Serverless != nil && c.Serverless.Gateway.Host == "" {
-		if c.Serverless.Gateway.Host = s.HostForGateway(c, used); c.Serverless.Gateway.Host == "" {
+	if gw != nil && gw.Host == "" {
+		if gw.Host = s.HostForGateway(c, used); gw.Host == "" {
 			return api.InsufficientCacheClusterCapacityFault.New("The endpoint needs a host with %s free; hosts: %s", Mib(records.GatewayMemory), s.hostList(used))
 		}
 	}
@@ -108,7 +109,7 @@ func (s *State) HostFor(c *records.Cache, sh *records.Shard, zone string, used m
 	}
 	for id, h := range s.Hosts().Rows {
 		taken := s.MultiHost() && slices.ContainsFunc(sh.Nodes, func(n *records.Node) bool { return n.Host == id })
-		if taken || !s.HostTakesNodes(id) || c.Serverless != nil && !h.Serverless || h.Memory != 0 && used[id]+c.MemoryOf(sh) > h.Memory {
+		if taken || !s.HostTakesNodes(id) || c.Kind().Elastic && !h.Serverless || h.Memory != 0 && used[id]+c.MemoryOf(sh) > h.Memory {
 			continue
 		}
 		if best == "" || order(id, best) < 0 {

@@ -232,7 +232,7 @@ func (s *State) ChangeCacheAt(key records.Key, f func(c *records.Cache) error) (
 			return err
 		}
 		if was.Status == records.StatusAvailable && c.Status == records.StatusModifying {
-			if c.Added = records.AddedNodes(was, c); c.Serverless == nil { // whose nodes are not in the API
+			if c.Added = records.AddedNodes(was, c); !c.Kind().Gateway { // whose nodes are not in the API
 				c.Changes = records.DescribeChanges(was, c)
 			}
 			c.Migrated = was.Migration != nil
@@ -307,12 +307,13 @@ func (s *State) InsertCache(c *records.Cache) (err error) {
 	if err := s.assignEndpoints(c); err != nil {
 		return err
 	}
-	if c.Serverless != nil { // written first, because a single host may crash between the two
+	key := records.KeyOf(c)
+	if key.Serverless { // written first, because a single host may crash between the two
 		if err := s.GuardServerlessCaches(true); err != nil {
 			return err
 		}
 	}
-	return s.TableAt(records.KeyOf(c)).Put(c.ID, c)
+	return s.TableAt(key).Put(c.ID, c)
 }
 
 // openMetrics opens the stores of metrics and alarms.
