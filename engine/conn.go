@@ -270,6 +270,9 @@ func (c *Conn) WakeAt(after time.Duration) {
 	}
 }
 
+// Suspended (any) reports whether the connection waits after Suspend or Await.
+func (c *Conn) Suspended() bool { return c.has(flagSuspended | flagAwait) }
+
 // Killed tells that the connection is about to end by Kill, or has ended.
 func (c *Conn) Killed() bool { return c.has(flagKilled | flagDead) }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/internal/suspension"
 )
 
 var groupCommands = []command{
@@ -43,7 +44,7 @@ func (x *call) runGroupCommand(order func() error) string {
 	x.e.log.Info("client sent group "+x.cmd.name, "client", address(s.c.Remote()))
 	s.state = inOrder
 	s.operator.Store(true)
-	s.c.Suspend()
+	s.suspend(suspension.Admin)
 	x.e.group.start("group command", func() {
 		reply := replyOK
 		if err := order(); err != nil {

@@ -75,7 +75,7 @@ const dumpChunk = 100
 // twice; one that is there from start to end is sent.
 func (x *call) moreDump() int {
 	if !x.entered {
-		x.s.c.AwaitStore()
+		x.s.awaitStore()
 		return 0
 	}
 	defer x.tx.SetAccess(x.tx.SetAccess(core.Headers))

@@ -210,7 +210,7 @@ func (x *call) mayServe(items bool) bool {
 			x.notServed("the primary of the group is changing")
 			return false
 		}
-		if g.pause.suspend(x.s.c) {
+		if g.pause.suspend(x.s) {
 			return false
 		}
 	}
@@ -224,7 +224,7 @@ func (x *call) mayServe(items bool) bool {
 		return false
 	}
 	if !x.entered {
-		x.s.c.AwaitStore()
+		x.s.awaitStore()
 		return false
 	}
 	x.served = x.served || items

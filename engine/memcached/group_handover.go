@@ -9,6 +9,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/changelog"
+	"github.com/cachesrv/cachesrv/engine/internal/suspension"
 )
 
 // handoverTimeout is the longest that clients wait for a replica to catch up.
@@ -105,14 +106,14 @@ type pause struct {
 }
 
 // suspend reports false if the pause has just ended. Only the connection's owner calls it.
-func (p *pause) suspend(c *engine.Conn) bool {
+func (p *pause) suspend(s *session) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.on.Load() {
 		return false
 	}
-	c.Suspend()
-	p.waiting = append(p.waiting, c)
+	s.suspend(suspension.Pause)
+	p.waiting = append(p.waiting, s.c)
 	return true
 }
 

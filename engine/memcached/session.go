@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/internal/suspension"
 	"github.com/cachesrv/cachesrv/engine/internal/tierwait"
 	"github.com/cachesrv/cachesrv/engine/psync"
 )
@@ -51,6 +52,8 @@ type session struct {
 	asClient           bool   // the service has given up its privileges on the unix socket
 
 	operator atomic.Bool // it has sent an order to the group, whose reply must survive a demotion; any goroutine reads it
+
+	suspension suspension.State
 }
 
 // Feed implements engine.Session.
@@ -170,6 +173,18 @@ func (s *session) throwLine(in []byte) int {
 
 // throw begins to drop a body of size bytes and its \r\n.
 func (s *session) throw(size int) { s.state, s.left = inBody, size+2 }
+
+// suspend stops the connection until it is resumed. A request that has not been taken from the input is then repeated.
+func (s *session) suspend(why suspension.Reason) { s.suspension.Suspend(s.c, why) }
+
+// awaitStore suspends the connection until the store is free.
+func (s *session) awaitStore() {
+	s.suspend(suspension.Lock)
+	s.c.AwaitStore()
+}
+
+// Suspension implements suspension.Session.
+func (s *session) Suspension() *suspension.State { return &s.suspension }
 
 // settle tells the loop once that the client speaks the protocol.
 func (s *session) settle() {

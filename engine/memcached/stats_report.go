@@ -13,6 +13,7 @@ import (
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/internal/suspension"
 )
 
 // stat appends "STAT <name> <value>".
@@ -222,6 +223,9 @@ func (x *call) reportConns() {
 		x.stat(at+"listen_addr", address(c.Local()))
 		x.stat(at+"state", state)
 		x.statNum(at+"secs_since_last_cmd", max(0, int64(now.Sub(st.LastActive)/time.Second)))
+		if why := suspension.Of(c); why != suspension.None {
+			x.stat(at+"suspended", why.String())
+		}
 		return true
 	})
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/group/member"
 	"github.com/cachesrv/cachesrv/engine/insight"
 	"github.com/cachesrv/cachesrv/engine/internal/condition"
+	"github.com/cachesrv/cachesrv/engine/internal/suspension"
 	"github.com/cachesrv/cachesrv/engine/stat"
 )
 
@@ -68,6 +69,7 @@ func (e *Engine) Samples(give func(stat.Sample)) {
 	stat.Samples(generalRows, r, give)
 	stat.Samples(monitoringRows, r, give)
 	r.conditions.Samples(give)
+	suspension.Samples(e.server.Load(), give)
 	e.quotas.Samples(give)
 	tx := e.store.NewTx()
 	if tx.TryEnter() {

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/cachesrv/cachesrv/engine/changelog"
+	"github.com/cachesrv/cachesrv/engine/internal/suspension"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
@@ -70,7 +71,7 @@ func (c *client) lastChange() uint64 {
 
 // awaitAcks blocks the client until it has enough acknowledgements, and requests an immediate ACK from the replicas.
 func (c *client) awaitAcks(need acks, safe bool, ms int64) {
-	c.block(ms, "")
+	c.block(suspension.Acknowledgement, ms, "")
 	b, r := c.waiter(), &c.e.repl.Primary
 	w := ackWait{need, safe, b.pos, b, b.turn.Load()}
 	c.e.ackWaits.add(w)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/internal/suspension"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/latency"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
@@ -45,7 +46,7 @@ func (c *client) Block(keys []core.Key, ms int64) {
 	if c.V3 {
 		late = "_\r\n"
 	}
-	c.block(ms, late, keys...)
+	c.block(suspension.Key, ms, late, keys...)
 }
 
 // Waiter implements command.Host.
@@ -66,9 +67,9 @@ func (c *client) waiter() *blocked {
 }
 
 // block suspends the client until one of the keys has something for it, or the time is up.
-func (c *client) block(ms int64, late string, keys ...core.Key) {
+func (c *client) block(why suspension.Reason, ms int64, late string, keys ...core.Key) {
 	b := c.waiter()
-	b.cmd, b.late, b.mute, b.until, b.look, b.size, b.pos = c.Cmd, late, c.replyOff || c.skip, 0, 0, 0, c.logged
+	b.cmd, b.late, b.mute, b.until, b.look, b.size, b.pos = c.Cmd, late, c.muted(), 0, 0, 0, c.logged
 	b.DB = c.DB
 	b.turn.Add(1)
 	b.Gone = c.Cmd.Flags&command.Keyless != 0
@@ -88,8 +89,7 @@ func (c *client) block(ms int64, late string, keys ...core.Key) {
 	}
 	b.size += len(b.Args)*wordBytes + blockedBytes
 	c.hold(b.size)
-	c.parked, c.waits = true, true
-	c.conn.Suspend()
+	c.suspendAs(stateBlocked, why)
 	if ms > 0 && ms < command.Longest.Milliseconds() {
 		after := time.Duration(ms) * time.Millisecond
 		b.until = c.e.clock() + after

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/internal/suspension"
 	"github.com/cachesrv/cachesrv/engine/internal/tierwait"
 	"github.com/cachesrv/cachesrv/engine/redis/acl"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
@@ -28,24 +29,19 @@ type client struct {
 	conn   *engine.Conn
 	parser resp.Parser
 
+	state   connState
+	replies replyMode
+
 	authed     bool
 	settled    bool
 	entered    bool // holds the shared side of the store
-	stopped    bool // no more requests of this connection: it is being closed
-	parked     bool // suspended: Feed ends, the current request comes again
-	waits      bool // parked in a blocking command: that does not come again
-	noEvict    bool
 	noTouch    bool
-	redirects  bool // it understands -REDIRECT
-	imports    bool // it copies data from another server, and sees what is due as long as import-mode is on
 	found      bool // keys is filled in already: the cluster had to know the slot
 	leasedRead bool // this Feed has read data as the primary of a group, so its replies need a valid lease
-	replyOff   bool
 	waited     bool // the current login has done its waiting
-	skip       bool // the current reply is not sent
-	skipNext   bool
 	counts     bool // the current request is one of those that slotUses counts
 	flushed    bool // its request has emptied the store, so the snapshot on the disk has to be emptied too
+	parked     bool // set by throttle, and not read
 
 	// These exist only while Feed runs.
 	st    *counters
@@ -83,6 +79,18 @@ type client struct {
 	calledFor *callOrigin // only in a call from another shard on behalf of a user
 }
 
+// replyMode is the state of CLIENT REPLY. Zero sends every reply.
+type replyMode uint8
+
+const (
+	replyOff      replyMode = 1 << iota
+	replySkip               // for the current request
+	replySkipNext           // the current request is CLIENT REPLY SKIP
+)
+
+// muted reports that the reply to the current request is not sent.
+func (c *client) muted() bool { return c.replies&(replyOff|replySkip) != 0 }
+
 // init makes c a client of the engine.
 func (c *client) init(e *Engine, conn *engine.Conn) {
 	c.e, c.conn, c.Server, c.Host = e, conn, &e.shared, c
@@ -108,14 +116,15 @@ type public struct {
 	watch                 atomic.Pointer[core.Watch] // only to ask whether it is broken
 	watched               atomic.Int32               // keys of it
 	queued                atomic.Int32               // requests of its transaction and 1; 0 without
+	suspension            suspension.State
 }
 
 const (
 	bitV3 uint32 = 1 << iota
 	bitNoEvict
 	bitNoTouch
-	bitRedirects
-	bitImporting
+	bitRedirects // it understands -REDIRECT
+	bitImporting // it copies data from another server, and sees expired keys while import-mode is on
 	bitClosing
 	bitAuthed
 	bitMonitor
@@ -144,6 +153,8 @@ func (c *client) setBit(bit uint32, on bool) {
 	}
 }
 
+func (c *client) hasBit(bit uint32) bool { return c.public.bits.Load()&bit != 0 }
+
 func text(p *atomic.Pointer[string]) string {
 	if s := p.Load(); s != nil {
 		return *s
@@ -163,7 +174,7 @@ func setText(p *atomic.Pointer[string], b []byte) {
 
 // close ends the connection after the replies made so far.
 func (c *client) close(why string) {
-	c.stopped = true
+	c.state = stateClosing
 	c.setBit(bitClosing, true)
 	c.conn.Close(why)
 }

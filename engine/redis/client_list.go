@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/internal/suspension"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
@@ -66,6 +67,9 @@ func (c *client) describe(b []byte, conn *engine.Conn) []byte {
 		out, out, out, out+held-multi, total, events, name, o.public.user.Load().Name, c.e.redirection(conn.ID), resp, text(&o.public.lib), text(&o.public.libVersion), st.Loop, st.BytesIn, st.BytesOut, conn.Commands())
 	if capa := o.capa(); capa != "" {
 		b = append(append(b, " capa="...), capa...)
+	}
+	if why := suspension.Of(conn); why != suspension.None {
+		b = append(append(b, " suspended="...), why.String()...)
 	}
 	return b
 }

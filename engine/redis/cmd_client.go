@@ -118,34 +118,39 @@ func onOff(b []byte) (on, ok bool) {
 	return on, on || command.EqualFold(b, "off")
 }
 
-// turn is a subcommand with ON or OFF: it sets the client's own flag, and the bit that CLIENT LIST reads.
-func (c *client) turn(own *bool, public uint32) error {
+// turn is a subcommand with ON or OFF: it sets one of the client's bits.
+func (c *client) turn(bit uint32) error {
 	on, ok := onOff(c.Args[2])
 	if !ok {
 		return command.ErrSyntax
 	}
-	*own = on
-	c.setBit(public, on)
+	c.setBit(bit, on)
 	c.OK()
 	return nil
 }
 
 // CLIENT NO-EVICT ON | OFF
-func cmdCLIENTNOEVICT(c *client) error { return c.turn(&c.noEvict, bitNoEvict) }
+func cmdCLIENTNOEVICT(c *client) error { return c.turn(bitNoEvict) }
 
 // CLIENT NO-TOUCH ON | OFF
-func cmdCLIENTNOTOUCH(c *client) error { return c.turn(&c.noTouch, bitNoTouch) }
+func cmdCLIENTNOTOUCH(c *client) error {
+	err := c.turn(bitNoTouch)
+	c.noTouch = c.hasBit(bitNoTouch)
+	return err
+}
 
 // CLIENT REPLY ON | OFF | SKIP
 func cmdCLIENTREPLY(c *client) error {
 	switch mode := c.Args[2]; {
 	case command.EqualFold(mode, "on"):
-		c.replyOff, c.skip = false, false
+		c.replies &^= replyOff | replySkip
 		c.OK()
 	case command.EqualFold(mode, "off"):
-		c.replyOff = true
+		c.replies |= replyOff
 	case command.EqualFold(mode, "skip"):
-		c.skipNext = !c.replyOff
+		if c.replies&replyOff == 0 {
+			c.replies |= replySkipNext
+		}
 	default:
 		return command.ErrSyntax
 	}

@@ -11,7 +11,6 @@ const capaLetters = "r"
 func cmdCLIENTCAPA(c *client) error {
 	for _, word := range c.Args[2:] { // clients may declare capabilities that the server does not know
 		if command.EqualFold(word, "redirect") {
-			c.redirects = true
 			c.setBit(bitRedirects, true)
 		}
 		if reader := command.EqualFold(word, "gateway-reader"); reader || command.EqualFold(word, "gateway") {
@@ -24,7 +23,7 @@ func cmdCLIENTCAPA(c *client) error {
 
 // capa returns the client's capabilities as letters. It is safe to call from any goroutine.
 func (c *client) capa() string {
-	if c.public.bits.Load()&bitRedirects != 0 {
+	if c.hasBit(bitRedirects) {
 		return capaLetters
 	}
 	return ""
@@ -35,7 +34,7 @@ func cmdCLIENTIMPORTSOURCE(c *client) error {
 	if !c.e.settings.Bool("import-mode") {
 		return command.ReplyError("ERR Server is not in import mode")
 	}
-	return c.turn(&c.imports, bitImporting)
+	return c.turn(bitImporting)
 }
 
 func (e *Engine) importing() bool { return e.alert.Load()&command.AlertImport != 0 }

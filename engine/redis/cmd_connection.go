@@ -101,7 +101,7 @@ func cmdAUTH(c *client) error {
 }
 
 func (c *client) auth(user, password []byte) error {
-	if err := c.login(user, password); err != nil || c.parked {
+	if err := c.login(user, password); err != nil {
 		return err
 	}
 	c.OK()
@@ -144,7 +144,7 @@ func cmdHELLO(c *client) error {
 		}
 	}
 	if c.redacted = secrets; user != nil {
-		if err := c.login(user, password); err != nil || c.parked {
+		if err := c.login(user, password); err != nil {
 			return err
 		}
 	}
@@ -225,7 +225,7 @@ func cmdRESET(c *client) error {
 	c.untrack()
 	c.selectDB(0)
 	c.route.Asking, c.route.ReadOnly, c.gateway.On = false, false, false
-	c.V3, c.noEvict, c.noTouch, c.replyOff, c.skipNext, c.redirects, c.imports = false, false, false, false, false, false, false
+	c.V3, c.noTouch, c.replies = false, false, c.replies&replySkip
 	c.setBit(bitV3|bitNoEvict|bitNoTouch|bitRedirects|bitImporting, false)
 	c.logOut()
 	setText(&c.public.name, nil)

@@ -31,7 +31,7 @@ func (c *client) Feed(w *engine.Worker, in []byte) (taken int) {
 	}
 	uses := c.e.cluster.Stats.On.Load()
 	looks := c.Tx.WorthWhile() && !lim.Unauthent
-	for taken < len(in) && !c.stopped {
+	for taken < len(in) && c.state == stateServing {
 		args, n, err := c.parser.Next(in[taken:], w.Args, &lim)
 		w.Args = args[:0]
 		if err != nil {
@@ -60,27 +60,23 @@ func (c *client) Feed(w *engine.Worker, in []byte) (taken int) {
 		if c.e.shared.Events.Waiting.Load() {
 			c.e.shared.Events.Deliver()
 		}
-		if c.parked {
+		if c.state == stateRetry {
 			if c.tier.Waits() {
 				c.suspendForTier(in[taken+n:])
-			}
-			if c.waits {
-				c.waits = false
-				c.limit.Done(0)
-				taken += n
-				c.skip, c.skipNext = c.skipNext, false
 			}
 			break
 		}
 		taken += n
 		c.limit.Done(len(w.Out) - mark)
+		if c.replies != 0 || c.route.Asked {
+			c.endRequest(cmd, mark)
+		}
+		if c.state == stateBlocked {
+			break
+		}
 		if len(c.ahead) > 0 {
 			c.ahead = c.ahead[1:]
 		}
-		if (c.replyOff || c.skip) && (cmd == nil || cmd.Flags&(command.PubSub|command.Listener) != command.PubSub|command.Listener) {
-			w.Out = w.Out[:mark]
-		}
-		c.skip, c.skipNext = c.skipNext, false
 		if c.track != nil {
 			c.attended(cmd)
 		}
@@ -103,6 +99,21 @@ func (c *client) Feed(w *engine.Worker, in []byte) (taken int) {
 	c.boundClients(max(c.rest, len(w.Out), int(c.public.held.Load())), taken)
 	c.finish()
 	return taken
+}
+
+// endRequest applies CLIENT REPLY to the reply from mark on, and consumes the modifiers that last for one request.
+// ASKING lasts for a whole transaction.
+func (c *client) endRequest(cmd *command.Row, mark int) {
+	const confirms = command.PubSub | command.Listener
+	if c.muted() && (cmd == nil || cmd.Flags&confirms != confirms) {
+		c.W.Out = c.W.Out[:mark]
+	}
+	if c.replies &^= replySkip; c.replies&replySkipNext != 0 {
+		c.replies ^= replySkipNext | replySkip
+	}
+	if c.route.Asked && c.multi == nil {
+		c.route.Asking, c.route.Asked = false, false
+	}
 }
 
 // finish leaves the store and lets go of everything that belongs to the worker.
@@ -136,7 +147,9 @@ func (c *client) finish() {
 	if cap(c.W.Keys) > keepArgs {
 		c.W.Keys = nil
 	}
-	c.parked = false
+	if c.suspended() {
+		c.state = stateServing
+	}
 	c.e.sample(c.Tx)
 	c.Args, c.Keys, c.Replaced, c.ahead = nil, nil, nil, nil
 	c.detach()
@@ -163,7 +176,7 @@ func (c *client) request() *command.Row {
 			err = c.admit(cmd)
 		}
 	}
-	if c.stopped || c.parked {
+	if c.state != stateServing {
 		return nil
 	}
 	if err != nil {
@@ -180,34 +193,16 @@ func (c *client) request() *command.Row {
 		c.endRun(false)
 	}
 	mark := len(c.W.Out)
-	err = c.execute(cmd)
-	if err == errRoom {
+	if err = c.execute(cmd); err == errRoom {
 		c.W.Out = c.W.Out[:mark]
 		if err = c.withRoom(cmd); errors.Is(err, errRoom) { // unlike after an ErrOOM of the command, nothing has changed
-			if c.suspendForRoom(c.short) {
-				return nil
-			}
-			err = command.ErrOOM
+			err = c.retryForRoom(c.short)
 		}
-	}
-	if err == errHeld {
-		c.route.Asked = false // when it comes again, ASKING counts for it once more
-		if err = c.awaitStore(); !c.parked {
-			c.reject(cmd, err)
-		}
-		return nil
 	}
 	if err != nil {
-		c.W.Out = c.W.Out[:mark]
-		if c.awaitTransit(cmd, err) {
+		if c.W.Out = c.W.Out[:mark]; !c.answerError(cmd, err) {
 			return nil
 		}
-		if c.gateway.On && relay.Redirected(cmd, err) {
-			c.reject(cmd, err)
-			return nil
-		}
-		c.fail(err)
-		c.st.row(cmd.ID).failed.Add(1)
 	}
 	if c.e.alert.Load()&command.AlertMonitor != 0 {
 		c.show(cmd, "", err != nil)
@@ -220,6 +215,26 @@ func (c *client) request() *command.Row {
 		c.outside(c.e.data.SaveFlushed)
 	}
 	return cmd
+}
+
+// answerError handles the error of a handler. It reports whether the command counts as run, rather than as suspended or
+// rejected.
+func (c *client) answerError(cmd *command.Row, err error) (ran bool) {
+	switch {
+	case err == errSuspended:
+	case err == errHeld:
+		if err = c.awaitStore(); err != errSuspended {
+			c.reject(cmd, err)
+		}
+	case c.awaitTransit(cmd, err):
+	case c.gateway.On && relay.Redirected(cmd, err):
+		c.reject(cmd, err)
+	default:
+		c.fail(err)
+		c.st.row(cmd.ID).failed.Add(1)
+		return true
+	}
+	return false
 }
 
 // lookup finds the row and checks the number of words.
@@ -245,88 +260,6 @@ func (c *client) lookup() (*command.Row, error) {
 		return cmd, command.ErrArity(cmd)
 	}
 	return cmd, nil
-}
-
-// admit applies the checks that follow from the row's flags, cheapest first.
-func (c *client) admit(cmd *command.Row) error {
-	if cmd.Flags&command.Guarded != 0 {
-		if err := c.guard(cmd); err != nil {
-			return err
-		}
-	}
-	if !c.authed && cmd.Flags&command.NoAuth == 0 && c.needsAuth() {
-		return errNoAuth
-	}
-	if !c.settled && !c.needsAuth() {
-		c.settle()
-	}
-	if err := c.permit(cmd); err != nil {
-		return err
-	}
-	if c.multi != nil && cmd.Flags&command.NoMulti != 0 {
-		return errInMulti
-	}
-	if alert := c.e.alert.Load(); alert != 0 {
-		if err := c.attend(cmd, alert); err != nil {
-			return err
-		}
-	}
-	if c.e.limits.On() {
-		if err := c.applyLimits(cmd); err != nil || c.parked {
-			return err
-		}
-	}
-	held := false
-	if !c.entered {
-		if c.entered = c.Tx.TryEnter(); !c.entered {
-			c.Tx.Tick()
-			held = cmd.Flags&command.Free == 0
-		}
-	}
-	if !c.run.leased && c.e.repl.Group.Leases.Load() {
-		if err := c.checkLease(cmd); err != nil || c.parked {
-			return err
-		}
-	}
-	if held {
-		return c.awaitStore()
-	}
-	// CLIENT PAUSE and REPLICAOF first set their alert, then wait until everybody has left the store. So the alert is read after entering it:
-	// a request that does not see it yet is finished before the pause, or the new role, begins.
-	if alert := c.e.alert.Load(); alert&(command.AlertPause|command.AlertReplica|command.AlertImport) != 0 {
-		if alert&command.AlertImport != 0 && c.imports {
-			c.Tx.SeeDue()
-		}
-		if alert&command.AlertPause != 0 && c.gateway.On && c.e.stopping.begun() {
-			return relay.ErrStopping
-		}
-		if alert&command.AlertPause != 0 && !c.monitor && c.repl.Link == nil && c.holdBack(cmd) {
-			c.parked = true
-			return nil
-		}
-		if alert&command.AlertReplica != 0 && !c.e.cluster.On {
-			if err := c.refuseOnReplica(cmd); err != nil {
-				return err
-			}
-		}
-	}
-	if c.e.cluster.On { // routes change only while nobody is in the store
-		if err := c.findSlot(cmd); err != nil || c.parked {
-			return err
-		}
-	}
-	if c.e.shared.RoomWait.On() && c.awaitsRoom(cmd) {
-		return nil
-	}
-	if cmd.Flags&command.Write != 0 {
-		if err := c.makeRoom(cmd); err != nil && (!errors.Is(err, command.ErrOOM) || !c.suspendForRoom(int64(c.estimate(cmd)))) {
-			return err
-		}
-	}
-	if !c.V3 && cmd.Flags&command.Listener == 0 && c.listens() {
-		return errListening(cmd)
-	}
-	return nil
 }
 
 // execute locks the command's keys and runs it.
@@ -365,27 +298,6 @@ func (c *client) execute(cmd *command.Row) error {
 	}
 	c.Tx.Unlock()
 	return err
-}
-
-// errHeld is for the dispatcher alone: what the request needs is held for long, so it comes again when that is free.
-var errHeld error = command.ReplyError("BUSY the keys are locked by a script")
-
-// awaitStore suspends the connection until the store, or what is held for long of it, is free; the request then comes again. While a script is
-// overdue there is an error instead.
-func (c *client) awaitStore() error {
-	if c.tier.Waits() { // Feed suspends it, knowing the requests that follow
-		c.parked = true
-		return nil
-	}
-	if c.e.scripts.busy.Load() > 0 {
-		return c.e.scripts.busyError()
-	}
-	c.parked = true
-	c.conn.AwaitStore()
-	if c.e.scripts.busy.Load() > 0 {
-		c.e.store.Nudge() // it has become overdue since we looked: nobody else would wake us for that
-	}
-	return nil
 }
 
 // alone runs f while nobody else is in the store. The client leaves the store to wait for that. If a pause has begun meanwhile, or a script is
@@ -499,7 +411,7 @@ func (c *client) fail(err error) {
 
 // crossProtocol ends a connection whose peer speaks HTTP: a browser that somebody turned against this server.
 func (c *client) crossProtocol() {
-	c.stopped = true
+	c.state = stateClosing
 	c.conn.Kill("HTTP request")
 	if c.e.attacks.due(time.Minute) {
 		c.e.log.Warn("Possible SECURITY ATTACK detected. A client sent POST or Host: commands, most likely a cross-protocol attack through a web browser. The connection was closed", "client", command.Addr(c.conn.Remote()))

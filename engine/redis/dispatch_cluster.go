@@ -7,27 +7,26 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/internal/suspension"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/clusternode"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 // awaitRoutes suspends a request that this node cannot route because it has no cluster state yet or currently belongs
-// to no cluster. It returns false if waiting would not help.
-func (c *client) awaitRoutes(err error, r *clusternode.Routes) bool {
-	c.parked = (r.Stale || r.Shard == nil) && (errors.Is(err, command.ErrUnserved) || errors.Is(err, command.ErrClusterDown)) && c.holdReader()
-	if c.parked {
-		c.route.Asked = false // ASKING also applies to the retry
+// to no cluster. It returns the routing error if waiting would not help.
+func (c *client) awaitRoutes(err error, r *clusternode.Routes) error {
+	if (r.Stale || r.Shard == nil) && (errors.Is(err, command.ErrUnserved) || errors.Is(err, command.ErrClusterDown)) && c.holdReader(suspension.ClusterState) {
+		return errSuspended
 	}
-	return c.parked
+	return err
 }
 
 // awaitMark suspends c until the migration marks of a slot are committed. The request is then retried.
 func (c *client) awaitMark(slot int) {
 	e, p := c.e, &c.e.pause
-	c.parked, c.route.Asked = true, false // ASKING also applies to the retry
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.suspend(c)
+	p.add(c, suspension.Migration)
 	if p.marks.Has(slot) {
 		return
 	}
@@ -49,10 +48,9 @@ func (c *client) awaitTransit(cmd *command.Row, err error) bool {
 		return false
 	}
 	p := &c.e.pause
-	c.parked, c.route.Asked = true, false // ASKING also applies to the retry
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.suspend(c); !c.Routing().InTransit() {
+	if p.add(c, suspension.Migration); !c.Routing().InTransit() {
 		p.resume()
 	}
 	return true
@@ -70,12 +68,7 @@ func (c *client) findSlot(cmd *command.Row) error {
 	if c.route.Open.Active() {
 		c.route.Open = clusternode.OpenSlot{}
 	}
-	c.found = false
-	if c.route.Asking && !c.route.Asked {
-		c.route.Asked = true // ASKING applies to this request
-	} else if c.route.Asked && c.multi == nil {
-		c.route.Asking, c.route.Asked = false, false
-	}
+	c.found, c.route.Asked = false, c.route.Asking
 	if len(cmd.Keys) > 0 || cmd == c.e.table.Exec {
 		c.findKeys(cmd)
 		c.found = true
@@ -84,15 +77,12 @@ func (c *client) findSlot(cmd *command.Row) error {
 			if len(r.Marks) > 0 {
 				if slot := c.Routing().NeedsMark(cmd, r); slot != clusternode.NoSlot {
 					c.awaitMark(slot)
-					return nil
+					return errSuspended
 				}
 			}
 			c.route.Admitted = r
 			if err := c.Routing().Route(cmd, r); err != nil {
-				if c.awaitRoutes(err, r) {
-					return nil
-				}
-				return err
+				return c.awaitRoutes(err, r)
 			}
 		}
 	}

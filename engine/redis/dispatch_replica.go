@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/internal/suspension"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 )
@@ -23,6 +24,8 @@ func (c *client) holdReplies() {
 		c.conn.HoldFor(c.logged)
 	}
 }
+
+func (c *client) needsLease() bool { return !c.run.leased && c.e.repl.Group.Leases.Load() }
 
 // checkLease returns an error for a command that a group member cannot run at the moment. It reuses the clock readings
 // of the client's batch and statistics: reading the clocks for every command cost 7 % of a pipelined GET.
@@ -45,8 +48,10 @@ func (c *client) checkLease(cmd *command.Row) error {
 			alert = c.e.alert.Load()
 		}
 		if alert&command.AlertPause != 0 { // a lease renewal or a new primary may be imminent
-			c.parked = c.holdBack(cmd) || c.holdReader()
-			if c.parked || !g.Unleased(c.e.alert.Load()) {
+			if c.holdBack(cmd, suspension.Lease) || c.holdReader(suspension.Lease) {
+				return errSuspended
+			}
+			if !g.Unleased(c.e.alert.Load()) {
 				return nil
 			}
 		}
@@ -90,7 +95,7 @@ func (c *client) refuseOnReplica(cmd *command.Row) error {
 	if c.gateway.On && !c.route.ReadOnly {
 		return replication.ErrReadOnly
 	}
-	if c.redirects && (c.has(cmd, command.Write) || !c.route.ReadOnly && c.has(cmd, command.ReadOnly)) {
+	if c.hasBit(bitRedirects) && (c.has(cmd, command.Write) || !c.route.ReadOnly && c.has(cmd, command.ReadOnly)) {
 		if host, port, ok := f.PrimaryAddr(); ok {
 			return command.Redirection("REDIRECT " + host + ":" + strconv.Itoa(port))
 		}

@@ -4,10 +4,9 @@ package redis
 
 import (
 	"errors"
-	"time"
 
-	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/internal/quota"
+	"github.com/cachesrv/cachesrv/engine/internal/suspension"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/tenants"
 )
@@ -24,10 +23,7 @@ func (c *client) applyLimits(cmd *command.Row) error {
 		c.close("the user has too many connections")
 	}
 	if delay > 0 {
-		c.parked = true
-		c.conn.Suspend()
-		conn, log := c.conn, c.e.log
-		time.AfterFunc(delay, func() { engine.Go("rate limit", log, conn.Resume) })
+		return c.suspendFor(suspension.RateLimit, delay)
 	}
 	return err
 }

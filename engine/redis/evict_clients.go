@@ -39,7 +39,7 @@ func (c *client) boundClients(pending, taken int) {
 		return // the next one looks; but who waits for the rest of a request that is too large may be the last
 	}
 	if c.e.evictClients(limit, c.conn) {
-		c.stopped = true
+		c.state = stateClosing
 	}
 }
 

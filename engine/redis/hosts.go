@@ -136,14 +136,14 @@ func (c *client) MigratePool() *migrate.Pool       { return &c.e.migrations }
 func (c *client) Redact(arg int)                   { c.redact(arg) }
 func (c *client) Exclusive(f func()) error         { return c.alone(f) }
 func (c *client) CountChanges(n int64)             { c.st.dirty.Add(n) }
-func (c *client) FollowsRedirects() bool           { return c.redirects }
+func (c *client) FollowsRedirects() bool           { return c.hasBit(bitRedirects) }
 func (c *client) UserName() string                 { return c.public.user.Load().Name }
-func (c *client) StopReading()                     { c.stopped = true }
-func (c *client) Mute()                            { c.replyOff = true }
-func (c *client) Muted() bool                      { return c.replyOff }
+func (c *client) StopReading()                     { c.state = stateClosing }
+func (c *client) Mute()                            { c.replies |= replyOff }
+func (c *client) Muted() bool                      { return c.replies&replyOff != 0 }
 
 func (c *client) BecomeReplica() {
-	c.replyOff = true
+	c.replies |= replyOff
 	c.setBit(bitReplica, true)
 }
 

@@ -5,6 +5,7 @@ package redis
 import (
 	"strconv"
 
+	"github.com/cachesrv/cachesrv/engine/internal/suspension"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/stat"
 )
@@ -16,6 +17,7 @@ var configRows = []infoRow{
 
 func exporterSamples(r *reading, give func(stat.Sample)) {
 	stat.Samples(configRows, r, give)
+	suspension.Samples(r.e.server.Load(), give)
 	if host, port, ok := r.repl.Primary(); ok {
 		give(stat.Sample{Name: "slave_info", Kind: stat.KindGauge, Help: "1 on a replica, with its primary as labels.", Value: 1, Labels: []stat.Label{
 			{Name: "master_host", Value: host}, {Name: "master_port", Value: strconv.Itoa(port)},

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/internal/suspension"
 	"github.com/cachesrv/cachesrv/engine/redis/acl"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/iam"
@@ -169,12 +170,11 @@ func (c *client) recognize() {
 	}
 }
 
-// login checks a user and password, and makes the connection that user. After it, see whether the connection is parked: then the
-// address has to wait, and the request comes again.
+// login checks a user and password, and makes the connection that user. It returns errSuspended if the address has to wait.
 func (c *client) login(name, password []byte) error {
-	if c.mustWait() {
+	if delay := c.loginDelay(); delay > 0 {
 		c.e.logins.Delayed(password)
-		return nil
+		return c.suspendFor(suspension.LoginDelay, delay)
 	}
 	id, err := c.e.logins.Verify(name, password, c.multi != nil)
 	if err != nil || c.assume(id) {
@@ -257,26 +257,20 @@ func (c *client) address() (none netip.Addr) {
 	return none
 }
 
-// mustWait suspends the connection if its address has to wait before it may try again. It waits once a try, however many others
-// fail meanwhile. A timer is all that waiting costs.
-func (c *client) mustWait() bool {
+// loginDelay returns how long the address has to wait before it may try again. It waits once a try, however many others
+// fail meanwhile.
+func (c *client) loginDelay() time.Duration {
 	if c.waited || c.multi != nil {
 		c.waited = false
-		return false
+		return 0
 	}
 	from := c.address()
 	if !from.IsValid() {
-		return false
+		return 0
 	}
-	wait := min(c.e.penalties.Wait(from, c.e.clock()), c.maxDelay())
-	if wait <= 0 {
-		return false
-	}
-	c.waited, c.parked = true, true
-	c.conn.Suspend()
-	conn, log := c.conn, c.e.log
-	time.AfterFunc(wait, func() { engine.Go("login delay", log, conn.Resume) })
-	return true
+	delay := min(c.e.penalties.Wait(from, c.e.clock()), c.maxDelay())
+	c.waited = delay > 0
+	return delay
 }
 
 // endSessions closes the connections of deleted accounts. c is who deleted them; its own reply still goes out.

@@ -4,6 +4,7 @@
 package redis
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"sync"
@@ -12,7 +13,9 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/internal/suspension"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/relay"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 	"github.com/cachesrv/cachesrv/engine/redis/script"
 )
@@ -190,9 +193,19 @@ func (c *client) pausedFor(cmd *command.Row) bool {
 
 // holdsBack is pausedFor for any request of c. mu is held.
 func (p *pause) holdsBack(c *client, cmd *command.Row, args [][]byte) bool {
+	return p.reason(c, cmd, args) != suspension.None
+}
+
+// reason returns what holds a request back, or suspension.None. mu is held.
+func (p *pause) reason(c *client, cmd *command.Row, args [][]byte) suspension.Reason {
 	paused, most := p.end.After(time.Now()), p.most()
-	return paused && p.all || most == holdAll || (paused || most == holdWrites) && c.mayChange(cmd, args) ||
-		slices.ContainsFunc(p.moving, func(h *slotHold) bool { return h.holds(c, cmd, args) })
+	switch {
+	case paused && p.all || most == holdAll || (paused || most == holdWrites) && c.mayChange(cmd, args):
+		return suspension.Pause
+	case slices.ContainsFunc(p.moving, func(h *slotHold) bool { return h.holds(c, cmd, args) }):
+		return suspension.Migration
+	}
+	return suspension.None
 }
 
 // paused tells whether a pause holds back the command that a client waits in. Who is in the store may rely on it: a pause that begins waits for him.
@@ -206,32 +219,44 @@ func (b *blocked) paused() bool {
 	return p.holdsBack(b.c, b.cmd, b.Args)
 }
 
-// holdBack suspends c if a pause holds its request back; the request comes again when the pause is over.
-func (c *client) holdBack(cmd *command.Row) bool {
+// checkPause is the admission step during a pause. Monitors and replicas are exempt.
+func (c *client) checkPause(cmd *command.Row) error {
+	switch {
+	case c.gateway.On && c.e.stopping.begun():
+		return relay.ErrStopping
+	case !c.monitor && c.repl.Link == nil && c.holdBack(cmd, suspension.None):
+		return errSuspended
+	}
+	return nil
+}
+
+// holdBack suspends c if a pause holds its request back. cause, unless it is None, replaces the pause's own reason.
+func (c *client) holdBack(cmd *command.Row, cause suspension.Reason) bool {
 	p := &c.e.pause
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.holdsBack(c, cmd, c.Args) {
+	why := p.reason(c, cmd, c.Args)
+	if why == suspension.None {
 		return false
 	}
-	p.suspend(c)
+	p.add(c, cmp.Or(cause, why))
 	return true
 }
 
 // holdReader is holdBack for a request that only reads, on a primary without a lease: while its writes wait for another one to take over, or for its lease, so does this.
-func (c *client) holdReader() bool {
+func (c *client) holdReader(why suspension.Reason) bool {
 	p := &c.e.pause
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.holds[holdWrites] == 0 {
 		return false
 	}
-	p.suspend(c)
+	p.add(c, why)
 	return true
 }
 
-// suspend has c wait until somebody lets go. mu is held.
-func (p *pause) suspend(c *client) {
+// add suspends c until the next resume. mu is held.
+func (p *pause) add(c *client, why suspension.Reason) {
 	if p.waiting == nil {
 		p.waiting = map[*client]int{}
 	}
@@ -239,12 +264,12 @@ func (p *pause) suspend(c *client) {
 	p.waiting[c] = p.came
 	p.held.Store(int64(len(p.waiting)))
 	c.setBit(bitPaused, true)
-	c.conn.Suspend()
+	c.suspendAs(stateRetry, why)
 }
 
 // forgetPaused is for a client that is gone.
 func (c *client) forgetPaused() {
-	if c.public.bits.Load()&bitPaused == 0 {
+	if !c.hasBit(bitPaused) {
 		return
 	}
 	p := &c.e.pause

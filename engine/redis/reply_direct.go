@@ -18,5 +18,5 @@ func (c *client) LargeBulk(b []byte) {
 // replyIsFinal reports that the output so far goes to the client as it is: CLIENT REPLY does not discard it, it is no
 // part of a transaction, and finish will neither hold it at the reply barrier nor check a lease for it.
 func (c *client) replyIsFinal() bool {
-	return c.multi == nil && !c.replyOff && !c.skip && !c.Tx.HasRecorded() && !c.e.repl.Group.On
+	return c.multi == nil && !c.muted() && !c.Tx.HasRecorded() && !c.e.repl.Group.On
 }

@@ -27,10 +27,13 @@ func (c *client) makeRoom(cmd *command.Row) error {
 	need := c.estimate(cmd)
 	err := c.Tx.TryMakeRoom(need)
 	if err != nil && errors.Is(err, core.ErrCongested) {
-		return c.throttle(cmd, need)
+		if err = c.throttle(cmd, need); c.tier.Waits() {
+			return c.awaitStore()
+		}
+		return err
 	}
 	fits := c.admits(int64(need), err == nil)
-	if c.track != nil && !c.replyOff && !c.skip {
+	if c.track != nil && !c.muted() {
 		c.track.deliver() // what was evicted for the command comes before its reply
 	}
 	if !fits && cmd.Flags&command.DenyOOM != 0 {
@@ -59,7 +62,7 @@ func (c *client) repay() {
 		return
 	}
 	c.Tx.Trim()
-	if c.track != nil && !c.replyOff && !c.skip {
+	if c.track != nil && !c.muted() {
 		c.track.deliver()
 	}
 }

@@ -3,19 +3,19 @@
 package redis
 
 import (
-	"time"
+	"errors"
 
-	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/internal/suspension"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/iam"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/memwait"
 )
 
-// awaitsRoom suspends a request that may add more than fits, and reports whether it has. Nothing may be locked.
-func (c *client) awaitsRoom(cmd *command.Row) bool {
+// awaitRoom suspends a request that may add more than fits. Nothing may be locked.
+func (c *client) awaitRoom(cmd *command.Row) error {
 	c.roomWait.NextRequest()
 	if cmd.Flags&command.DenyOOM == 0 && (cmd != c.e.table.Exec && cmd.Declares == nil || !c.mayChange(cmd, c.Args)) {
-		return false
+		return nil
 	}
 	need := int64(c.estimate(cmd))
 	if cmd == c.e.table.Exec && c.multi != nil {
@@ -23,21 +23,28 @@ func (c *client) awaitsRoom(cmd *command.Row) bool {
 	}
 	if c.Tx.Fits(need + memwait.Margin) {
 		c.roomWait.Admit()
-		return false
+		return nil
 	}
-	return c.suspendForRoom(need)
+	if err := c.retryForRoom(need); errors.Is(err, errSuspended) {
+		return err
+	}
+	return nil // the wait is over, and the request may fit without the margin
 }
 
-// suspendForRoom has the current request fed again shortly, unless it has waited long enough.
-func (c *client) suspendForRoom(need int64) bool {
-	if c.conn == nil || !c.e.shared.RoomWait.Retry(&c.roomWait, need) {
-		return false
+// retryIfFull is retryForRoom for a write that makeRoom has refused with err.
+func (c *client) retryIfFull(cmd *command.Row, err error) error {
+	if errors.Is(err, command.ErrOOM) {
+		return c.retryForRoom(int64(c.estimate(cmd)))
 	}
-	c.parked, c.route.Asked = true, false
-	c.conn.Suspend()
-	conn, log := c.conn, c.e.log
-	time.AfterFunc(memwait.Interval, func() { engine.Go("wait for memory", log, conn.Resume) })
-	return true
+	return err
+}
+
+// retryForRoom suspends the current request briefly, or returns ErrOOM once it has waited long enough.
+func (c *client) retryForRoom(need int64) error {
+	if c.conn == nil || !c.e.shared.RoomWait.Retry(&c.roomWait, need) {
+		return command.ErrOOM
+	}
+	return c.suspendFor(suspension.Memory, memwait.Interval)
 }
 
 // CACHESRV WATCH-MEMORY

@@ -23,7 +23,7 @@ func (c *client) requestCounted(t *clusternode.UsageTable, size int) *command.Ro
 	cmd := c.request()
 	c.counts = false
 	queued := cmd == nil && c.multi != nil && !c.multi.broken
-	if cmd == nil && !queued || c.parked { // a blocked client is counted when its wait ends
+	if cmd == nil && !queued || c.suspended() { // a blocked client is counted when its wait ends
 		return cmd
 	}
 	if slot == clusternode.NoSlot {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/changelog"
+	"github.com/cachesrv/cachesrv/engine/internal/suspension"
 	"github.com/cachesrv/cachesrv/engine/redis/persistence"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
@@ -145,7 +146,7 @@ func (c *client) awaitStop(w stopWish) {
 	stay := c.conn.Outlast() // as with the original, the end of the connection is that of the process
 	e, b := c.e, c.waiter()
 	b.stops.Store(true) // also while another server takes over, and this one becomes a replica
-	c.block(0, string(resp.AppendError(nil, errStop.Error())))
+	c.block(suspension.Admin, 0, string(resp.AppendError(nil, errStop.Error())))
 	engine.Go("shutdown", e.log, func() {
 		if e.prepareStop(w) == nil {
 			e.repl.AbortScripts(0)
