@@ -49,6 +49,9 @@ func (w *Worker) Full() bool { return len(w.Out) >= outFlush || w.due }
 // Worked says how long the present Feed has worked by now, with more requests to come.
 func (w *Worker) Worked(d time.Duration) { w.due = w.due || w.loop && d > sendAfter }
 
+// Yield makes Full true, so that Feed returns after the current request.
+func (w *Worker) Yield() { w.due = w.due || w.loop }
+
 // newWorker makes a worker of its own; Tx is nil when the server has no store.
 func (s *Server) newWorker() *Worker {
 	w := &Worker{Out: make([]byte, 0, outFirst), Serial: int(s.workers.Add(1) - 1), trim: &s.trim, loop: true}

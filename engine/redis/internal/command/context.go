@@ -34,7 +34,8 @@ type Context struct {
 
 	pending pendingEvent // what the current command's next keyspace event carries
 
-	Host Host
+	Working Working
+	Host    Host
 }
 
 // Host is the client that a Context belongs to. It does what depends on transactions, scripts, users and connections.
@@ -47,6 +48,8 @@ type Host interface {
 	WroteIn(db int, k core.Key)
 	// NeedRoom decides about a command that needs n bytes more than are free. See Context.Room.
 	NeedRoom(n int64) error
+	// ReserveWorking makes the request's share of the working memory total bytes. See Context.Reserve.
+	ReserveWorking(total int64) error
 	// ReadsAnything reports whether the user may read keys that the request does not name.
 	ReadsAnything() bool
 	// MayRead reports whether the user may read one such key.

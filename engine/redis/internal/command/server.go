@@ -11,6 +11,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/config"
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/internal/budget"
 	"github.com/cachesrv/cachesrv/engine/internal/invalidation"
 	"github.com/cachesrv/cachesrv/engine/internal/quota"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/memwait"
@@ -40,6 +41,7 @@ type Server struct {
 	states []State
 	closed sync.Once
 
+	Working       budget.Budget
 	Quotas        quota.Manager
 	RoomWait      memwait.Gate
 	Events        Events
@@ -60,6 +62,7 @@ func (s *Server) Init(store *core.Store, settings *config.Settings, log hclog.Lo
 	s.MaxBulk = settings.Value("proto-max-bulk-len")
 	s.Compress = settings.Value("rdbcompression")
 	s.HLLLimit = settings.Value("hll-sparse-max-bytes")
+	s.Working.Init(store.MaxMemory)
 	s.RoomWait.Init(store, settings)
 	s.MaxReply = usualMaxReply
 }
