@@ -193,7 +193,8 @@ func (c *client) request() *command.Row {
 		c.endRun(false)
 	}
 	mark := len(c.W.Out)
-	if err = c.execute(cmd); err == errRoom {
+	err = c.execute(cmd)
+	if err == errRoom {
 		c.W.Out = c.W.Out[:mark]
 		if err = c.withRoom(cmd); errors.Is(err, errRoom) { // unlike after an ErrOOM of the command, nothing has changed
 			err = c.retryForRoom(c.short)
@@ -221,9 +222,9 @@ func (c *client) request() *command.Row {
 // rejected.
 func (c *client) answerError(cmd *command.Row, err error) (ran bool) {
 	switch {
-	case err == errSuspended:
-	case err == errHeld:
-		if err = c.awaitStore(); err != errSuspended {
+	case errors.Is(err, errSuspended):
+	case errors.Is(err, errHeld):
+		if err = c.awaitStore(); !errors.Is(err, errSuspended) {
 			c.reject(cmd, err)
 		}
 	case c.awaitTransit(cmd, err):

@@ -19,6 +19,7 @@ const (
 	Lock                   // another command holds the store or the request's shards for long
 	Tier                   // the disk tier reads the request's values, or makes room for it
 	Memory                 // a higher memory limit, with maxmemory-wait
+	WorkingMemory          // other requests use up the budget of working memory
 	RateLimit              // the user has exceeded a rate limit
 	LoginDelay             // earlier logins from the address have failed
 	Pause                  // CLIENT PAUSE, or the server's own pause for a handover, a reload or a shutdown
@@ -31,8 +32,9 @@ const (
 )
 
 var names = [...]string{
-	Lock: "lock", Tier: "tier", Memory: "memory", RateLimit: "rate-limit", LoginDelay: "login-delay", Pause: "pause", Lease: "lease",
-	ClusterState: "cluster-state", Migration: "migration", Key: "key", Acknowledgement: "acknowledgement", Admin: "admin",
+	Lock: "lock", Tier: "tier", Memory: "memory", WorkingMemory: "working-memory", RateLimit: "rate-limit",
+	LoginDelay: "login-delay", Pause: "pause", Lease: "lease", ClusterState: "cluster-state", Migration: "migration", Key: "key",
+	Acknowledgement: "acknowledgement", Admin: "admin",
 }
 
 func (r Reason) String() string { return names[r] }
