@@ -17,30 +17,31 @@ import (
 
 func aclCommands() []*command.Row {
 	const open, own = command.NoScript | command.Loading | command.Stale | command.Free, command.Admin | command.NoScript | command.Loading | command.Stale | command.Free
+	const shows = own | command.Managed
 	const users = "O(N), N being the number of users"
 	sub := func(name string, arity int, f command.Flags, since, syntax, cost, sum string, run func(*client) error) *command.Row {
 		return &command.Row{Name: name, Arity: arity, Flags: f, Since: since, Syntax: syntax, Cost: cost, Sum: sum, Run: server(run)}
 	}
-	get := sub("getuser", 3, own, "6.0.0", "username", "O(N), N being the number of the user's rules", "Shows a user.", cmdACLGETUSER)
+	get := sub("getuser", 3, shows, "6.0.0", "username", "O(N), N being the number of the user's rules", "Shows a user.", cmdACLGETUSER)
 	get.Past = []command.Change{{Version: "6.2.0", What: "Channels."}, {Version: "7.0.0", What: "Selectors; keys and channels are returned as rules instead of lists."}}
 	set := sub("setuser", -3, own, "6.0.0", "username [rule...]", "O(N), N being the number of rules", "Creates or modifies a user.", cmdACLSETUSER)
 	set.Past = []command.Change{{Version: "6.2.0", What: "Channels."}, {Version: "7.0.0", What: "Selectors, and separate read and write key permissions."}, {Version: "9.1.0", What: "Databases, as in Valkey."}}
-	log := sub("log", -2, own, "6.0.0", `[operation:<count:int | RESET>]`, "O(N), N being the number of entries shown", "Lists recent ACL denials.", cmdACLLOG)
+	log := sub("log", -2, shows, "6.0.0", `[operation:<count:int | RESET>]`, "O(N), N being the number of entries shown", "Lists recent ACL denials.", cmdACLLOG)
 	log.Past = []command.Change{{Version: "7.2.0", What: "The entry ID and timestamps."}}
 	return []*command.Row{{Name: "acl", Arity: -2, Group: "server", Since: "6.0.0", Cost: "Depends on the subcommand.", Sum: "Commands for users and their permissions.", Subs: []*command.Row{
-		sub("cat", -2, open, "6.0.0", "[category:categoryname]", "O(1)", "Lists the categories, or the commands of one.", cmdACLCAT),
+		sub("cat", -2, open, "6.0.0", "[category:categoryname]", "O(1)", "Lists the categories, or the commands of one.", cmdACLCAT).RunsOn(command.AnyNode),
 		sub("deluser", -3, own, "6.0.0", "username...", "O(N), N being the number of connections", "Deletes users.", cmdACLDELUSER),
-		sub("dryrun", -4, own, "7.0.0", "username command [arg...]", "O(N), N being the number of keys", "Checks whether a user may run a command.", cmdACLDRYRUN),
-		sub("genpass", -2, open, "6.0.0", "[bits:int]", "O(1)", "Generates a random password.", cmdACLGENPASS),
+		sub("dryrun", -4, shows, "7.0.0", "username command [arg...]", "O(N), N being the number of keys", "Checks whether a user may run a command.", cmdACLDRYRUN),
+		sub("genpass", -2, open, "6.0.0", "[bits:int]", "O(1)", "Generates a random password.", cmdACLGENPASS).RunsOn(command.AnyNode),
 		get,
 		sub("help", 2, command.Loading|command.Stale|command.Free, "6.0.0", "", "O(1)", "Lists the subcommands.", cmdACLHELP),
-		sub("list", 2, own, "6.0.0", "", users, "Lists all users in ACL file format.", cmdACLLIST),
+		sub("list", 2, shows, "6.0.0", "", users, "Lists all users in ACL file format.", cmdACLLIST),
 		sub("load", 2, own, "6.0.0", "", users, "Reloads the users from the ACL file.", cmdACLLOAD),
 		log,
 		sub("save", 2, own, "6.0.0", "", users, "Saves the users to the ACL file.", cmdACLSAVE),
 		set,
-		sub("users", 2, own, "6.0.0", "", users, "Lists the users' names.", cmdACLUSERS),
-		sub("whoami", 2, open, "6.0.0", "", "O(1)", "Returns the connection's user name.", cmdACLWHOAMI),
+		sub("users", 2, shows, "6.0.0", "", users, "Lists the users' names.", cmdACLUSERS),
+		sub("whoami", 2, open, "6.0.0", "", "O(1)", "Returns the connection's user name.", cmdACLWHOAMI).RunsOn(command.AnyNode),
 	}}}
 }
 

@@ -17,16 +17,16 @@ import (
 
 func cachesrvCommands() []*command.Row {
 	return []*command.Row{{Name: "cachesrv", Arity: -2, Group: "server", Since: "7.2.0", Cost: "Depends on the subcommand.", Sum: "Commands specific to cachesrv.", Subs: slices.Concat(tags.Subcommands(), keyevents.Subcommands(), introspect.StateRows(), iam.Subcommands(server(cmdCACHESRVVERIFY), server(cmdCACHESRVASSUME)), []*command.Row{
-		{Name: "top", Arity: -2, Flags: command.Admin | command.NoScript | command.NoMulti | command.Loading | command.Stale, Run: server(cmdCACHESRVTOP), Since: "7.2.0",
+		{Name: "top", Arity: -2, Flags: command.Admin | command.NoScript | command.NoMulti | command.Loading | command.Stale | command.Managed, Run: server(cmdCACHESRVTOP), Since: "7.2.0",
 			Syntax: `[section:<PREFIXES | BIGKEYS | HOTKEYS | TYPES>] ["COUNT" count:int]`, Cost: "O(N) with up to 16,384 keys, else O(1)",
 			Tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
 			Sum:  "Reports memory by prefix and type, the largest keys and the hottest keys."},
 		tenants.QuotaRow(),
 		tenants.LimitRow(),
-		{Name: "advise", Arity: 2, Flags: command.Admin | command.NoScript | command.Loading | command.Stale | command.Free, Run: server(cmdCACHESRVADVISE), Since: "7.2.0", Cost: "O(1)",
+		{Name: "advise", Arity: 2, Flags: command.Admin | command.NoScript | command.Loading | command.Stale | command.Free | command.Managed, Run: server(cmdCACHESRVADVISE), Since: "7.2.0", Cost: "O(1)",
 			Tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
 			Sum:  "Estimates the hit rate with half and double the memory, and with other policies."},
-		{Name: "watch-memory", Arity: 2, Flags: command.Admin | command.NoScript | command.NoMulti | command.Loading | command.Stale | command.Free, Run: server(cmdCACHESRVWATCHMEMORY), Since: "7.2.0", Cost: "O(1)",
+		{Name: "watch-memory", Arity: 2, Flags: command.Admin | command.NoScript | command.NoMulti | command.Loading | command.Stale | command.Free | command.Managed, Run: server(cmdCACHESRVWATCHMEMORY), Since: "7.2.0", Cost: "O(1)",
 			Sum: "Makes this the connection that receives an integer, the bytes needed, while a write waits because of maxmemory-wait."},
 		{Name: "help", Arity: 2, Flags: command.Loading | command.Stale | command.Free, Since: "7.2.0", Cost: "O(1)", Sum: "Lists the subcommands.", Run: server(cmdCACHESRVHELP)},
 	})}}

@@ -46,11 +46,11 @@ func (s *sizes) note(c *client, cmd *command.Row, request, reply int) {
 func commandlogCommands() []*command.Row {
 	const all, of = "request_policy:all_nodes", "type:<SLOW | LARGE-REQUEST | LARGE-REPLY>"
 	return []*command.Row{{Name: "commandlog", Arity: -2, Group: "server", Since: "8.1.0", Cost: "Depends on the subcommand.", Sum: "Commands for the logs of slow commands, large requests and large replies; as in Valkey.", Subs: []*command.Row{
-		{Name: "get", Arity: 4, Flags: command.Admin | command.Loading | command.Stale | command.Free, Tips: []string{all, "nondeterministic_output"}, Run: server(cmdCOMMANDLOGGET),
+		{Name: "get", Arity: 4, Flags: command.Admin | command.Managed | command.Loading | command.Stale | command.Free, Tips: []string{all, "nondeterministic_output"}, Run: server(cmdCOMMANDLOGGET),
 			Since: "8.1.0", Syntax: "count:int " + of, Cost: "O(N), N being the number of entries returned", Sum: "Shows the latest entries of a log."},
-		{Name: "len", Arity: 3, Flags: command.Admin | command.Loading | command.Stale | command.Free, Tips: []string{all, "response_policy:agg_sum", "nondeterministic_output"}, Run: server(cmdCOMMANDLOGLEN),
+		{Name: "len", Arity: 3, Flags: command.Admin | command.Managed | command.Loading | command.Stale | command.Free, Tips: []string{all, "response_policy:agg_sum", "nondeterministic_output"}, Run: server(cmdCOMMANDLOGLEN),
 			Since: "8.1.0", Syntax: of, Cost: "O(1)", Sum: "Returns the number of entries in a log."},
-		{Name: "reset", Arity: 3, Flags: command.Admin | command.Loading | command.Stale | command.Free, Tips: []string{all, "response_policy:all_succeeded"}, Run: server(cmdCOMMANDLOGRESET),
+		{Name: "reset", Arity: 3, Flags: command.Admin | command.Managed | command.Loading | command.Stale | command.Free, Tips: []string{all, "response_policy:all_succeeded"}, Run: server(cmdCOMMANDLOGRESET),
 			Since: "8.1.0", Syntax: of, Cost: "O(N), N being the number of entries", Sum: "Empties a log."},
 		{Name: "help", Arity: 2, Flags: command.Loading | command.Stale | command.Free, Run: server(cmdCOMMANDLOGHELP), Since: "8.1.0", Cost: "O(1)", Sum: "Lists the subcommands."},
 	}}}

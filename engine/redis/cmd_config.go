@@ -15,7 +15,7 @@ import (
 
 func configCommands() []*command.Row {
 	const f = command.Admin | command.NoScript | command.Loading | command.Stale | command.Free
-	return []*command.Row{{Name: "config", Arity: -2, Group: "server", Since: "2.0.0", Cost: "Depends on the subcommand.", Sum: "Commands for the settings.", Subs: []*command.Row{
+	return []*command.Row{{Name: "config", Arity: -2, Flags: command.Restricted, Group: "server", Since: "2.0.0", Cost: "Depends on the subcommand.", Sum: "Commands for the settings.", Subs: []*command.Row{
 		{Name: "get", Arity: -3, Flags: f, Since: "2.0.0", Syntax: "parameter:{parameter}...", Cost: "O(N), N being the number of patterns", Run: server(cmdCONFIGGET),
 			Past: []command.Change{{Version: "7.0.0", What: "Several patterns."}}, Sum: "Shows the settings whose names match a pattern."},
 		{Name: "resetstat", Arity: 2, Flags: f, Since: "2.0.0", Cost: "O(1)", Sum: "Resets the statistics.", Run: server(cmdCONFIGRESETSTAT)},

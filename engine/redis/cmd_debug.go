@@ -17,7 +17,7 @@ import (
 )
 
 func debugCommands() []*command.Row {
-	return []*command.Row{{Name: "debug", Arity: -2, Flags: command.Admin | command.NoScript | command.Loading | command.Stale | command.Guarded | command.OwnSubs, Run: server(cmdDEBUG),
+	return []*command.Row{{Name: "debug", Arity: -2, Flags: command.Admin | command.NoScript | command.Loading | command.Stale | command.Guarded | command.OwnSubs | command.Restricted, Run: server(cmdDEBUG),
 		Group: "server", Since: "1.0.0", Cost: "Depends on the subcommand.", Sum: "Commands for testing."}}
 }
 

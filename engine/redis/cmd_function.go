@@ -20,18 +20,19 @@ func functionCommands() []*command.Row {
 	sub := func(name string, arity int, fl command.Flags, syntax, cost, sum string, tips []string, run func(*client) error) *command.Row {
 		return &command.Row{Name: name, Arity: arity, Flags: command.NoScript | fl, Cats: command.CatScripting, Run: server(run), Tips: tips, Since: "7.0.0", Syntax: syntax, Cost: cost, Sum: sum}
 	}
+	kill := sub("kill", 2, command.AllowBusy|command.Free, "", "O(1)", "Terminates a running function that has not written yet.", nil, cmdFUNCTIONKILL)
+	kill.Runs, kill.Merge = command.AllShards, command.OneSucceeded
 	return []*command.Row{
 		fcall("fcall", "Calls a function.", command.MayReplicate|command.Applied, command.RW|command.Reads|command.Updates),
 		fcall("fcall_ro", "Calls a read-only function.", command.ReadOnly, command.RO|command.Reads),
 		{Name: "function", Arity: -2, Group: "scripting", Since: "7.0.0", Cost: "Depends on the subcommand.", Sum: "Commands for functions.", Subs: []*command.Row{
 			sub("delete", 3, command.Write, "library-name", "O(1)", "Deletes a library.", all, cmdFUNCTIONDELETE),
-			sub("dump", 2, command.Free, "", "O(N), N being the number of functions", "Serializes all libraries.", nil, cmdFUNCTIONDUMP),
+			sub("dump", 2, command.Free, "", "O(N), N being the number of functions", "Serializes all libraries.", nil, cmdFUNCTIONDUMP).RunsOn(command.Coordinator),
 			sub("flush", -2, command.Write, "[async:<ASYNC | SYNC>]", "O(N), N being the number of functions", "Deletes all libraries.", all, cmdFUNCTIONFLUSH),
 			{Name: "help", Arity: 2, Flags: command.Loading | command.Stale | command.Free, Cats: command.CatScripting, Run: server(cmdFUNCTIONHELP), Since: "7.0.0", Cost: "O(1)", Sum: "Lists the subcommands."},
-			sub("kill", 2, command.AllowBusy|command.Free, "", "O(1)", "Terminates a running function that has not written yet.",
-				[]string{"request_policy:all_shards", "response_policy:one_succeeded"}, cmdFUNCTIONKILL),
+			kill,
 			sub("list", -2, command.Free, `["LIBRARYNAME" library-name-pattern] [WITHCODE]`, "O(N), N being the number of functions", "Lists libraries and their functions.",
-				[]string{"nondeterministic_output_order"}, cmdFUNCTIONLIST),
+				[]string{"nondeterministic_output_order"}, cmdFUNCTIONLIST).RunsOn(command.Coordinator),
 			sub("load", -3, command.Write|command.DenyOOM, "[REPLACE] function-code", "O(1), excluding compilation", "Loads a library from source code.", all, cmdFUNCTIONLOAD),
 			sub("restore", -3, command.Write|command.DenyOOM, "serialized-value [policy:<FLUSH | APPEND | REPLACE>]", "O(N), N being the number of functions", "Loads serialized libraries.", all, cmdFUNCTIONRESTORE),
 			sub("stats", 2, command.AllowBusy|command.Free, "", "O(1)", "Returns the running function and the number of functions.",

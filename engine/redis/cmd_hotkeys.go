@@ -22,9 +22,9 @@ const (
 )
 
 func hotKeysCommands() []*command.Row {
-	const admin = command.Admin | command.NoScript | command.Free
+	const admin = command.Admin | command.Managed | command.NoScript | command.Free
 	special := []string{"request_policy:special"}
-	return []*command.Row{{Name: "hotkeys", Arity: -2, Group: "server", Since: "8.6.0", Cost: "Depends on the subcommand.", Sum: "Commands that find the keys with the most CPU time or traffic.", Subs: []*command.Row{
+	return []*command.Row{{Name: "hotkeys", Arity: -2, Flags: command.NoHotKeys, Group: "server", Since: "8.6.0", Cost: "Depends on the subcommand.", Sum: "Commands that find the keys with the most CPU time or traffic.", Subs: []*command.Row{
 		{Name: "start", Arity: -2, Flags: admin, Tips: special, Since: "8.6.0", Cost: "O(1)", Run: server(cmdHOTKEYSSTART),
 			Syntax: `"METRICS" metrics:{count:int [CPU] [NET]} ["COUNT" k:int] ["DURATION" seconds:int] ["SAMPLE" ratio:int] ["SLOTS" slots:{count:int slot:int...}]`,
 			Sum:    "Starts tracking hot keys, and discards earlier results."},

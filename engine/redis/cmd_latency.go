@@ -13,7 +13,7 @@ import (
 )
 
 func latencyCommands() []*command.Row {
-	const f = command.Admin | command.NoScript | command.Loading | command.Stale | command.Free
+	const f = command.Admin | command.Managed | command.NoScript | command.Loading | command.Stale | command.Free
 	shows := []string{"nondeterministic_output", "request_policy:all_nodes", "response_policy:special"}
 	sub := func(name string, arity int, since, syntax, cost, sum string, run func(*client) error) *command.Row {
 		return &command.Row{Name: name, Arity: arity, Flags: f, Since: since, Syntax: syntax, Cost: cost, Sum: sum, Tips: shows, Run: server(run)}

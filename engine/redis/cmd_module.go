@@ -11,7 +11,7 @@ import (
 
 func moduleCommands() []*command.Row {
 	const change = command.Admin | command.NoScript | command.NoAsyncLoading | command.Guarded | command.Free
-	return []*command.Row{{Name: "module", Arity: -2, Group: "server", Since: "4.0.0", Cost: "Depends on the subcommand.", Sum: "Commands for modules.", Subs: []*command.Row{
+	return []*command.Row{{Name: "module", Arity: -2, Flags: command.Restricted, Group: "server", Since: "4.0.0", Cost: "Depends on the subcommand.", Sum: "Commands for modules.", Subs: []*command.Row{
 		{Name: "help", Arity: 2, Flags: command.Loading | command.Stale | command.Free, Since: "5.0.0", Cost: "O(1)", Sum: "Lists the subcommands.", Run: server(cmdMODULEHELP)},
 		{Name: "list", Arity: 2, Flags: command.Admin | command.NoScript | command.Free, Since: "4.0.0", Cost: "O(N), N being the number of modules", Tips: []string{"nondeterministic_output_order"},
 			Sum: "Lists the modules loaded.", Run: server(cmdMODULELIST)},

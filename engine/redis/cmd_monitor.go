@@ -5,7 +5,7 @@ package redis
 import "github.com/cachesrv/cachesrv/engine/redis/internal/command"
 
 func monitorCommands() []*command.Row {
-	return []*command.Row{{Name: "monitor", Arity: -1, Flags: command.Admin | command.NoScript | command.Loading | command.Stale | command.Free, Group: "server", Since: "1.0.0", Run: server(cmdMONITOR),
+	return []*command.Row{{Name: "monitor", Arity: -1, Flags: command.Admin | command.Managed | command.NoScript | command.Loading | command.Stale | command.Free, Group: "server", Since: "1.0.0", Run: server(cmdMONITOR),
 		Syntax: `["USER" username] ["MATCH" pattern:pattern+...] ["COMMAND" command+...] ["DB" index:int] ["SLOWER" microseconds:int] ["SAMPLE" onein:int]`,
 		Sum:    "Shows every command that the server runs, as it runs it, or those that pass a filter."}}
 }

@@ -12,7 +12,7 @@ func scriptCommands() []*command.Row {
 		{Name: "debug", Arity: 3, Flags: command.NoScript | command.Free, Cats: command.CatScripting, Run: server(cmdSCRIPTDEBUG),
 			Since: "3.2.0", Syntax: "mode:<YES | SYNC | NO>", Cost: "O(1)", Sum: "Returns an error: this server has no Lua debugger."},
 		{Name: "exists", Arity: -3, Flags: command.NoScript | command.Free, Cats: command.CatScripting, Run: server(cmdSCRIPTEXISTS),
-			Tips:  []string{"request_policy:all_shards", "response_policy:agg_logical_and"},
+			Runs: command.AllShards, Merge: command.LogicalAnd,
 			Since: "2.6.0", Syntax: "sha1...", Cost: "O(N), N being the number of digests", Sum: "Checks which scripts are cached."},
 		{Name: "flush", Arity: -2, Flags: command.NoScript | command.Free | command.Applied, Cats: command.CatScripting, Run: server(cmdSCRIPTFLUSH),
 			Tips:  []string{"request_policy:all_nodes", "response_policy:all_succeeded"},
@@ -20,12 +20,12 @@ func scriptCommands() []*command.Row {
 			Past: []command.Change{{Version: "6.2.0", What: "`ASYNC` and `SYNC`."}}, Sum: "Removes all scripts from the cache."},
 		{Name: "help", Arity: 2, Flags: command.Loading | command.Stale | command.Free, Cats: command.CatScripting, Run: server(cmdSCRIPTHELP), Since: "5.0.0", Cost: "O(1)", Sum: "Lists the subcommands."},
 		{Name: "kill", Arity: 2, Flags: command.NoScript | command.AllowBusy | command.Free, Cats: command.CatScripting, Run: server(cmdSCRIPTKILL),
-			Tips:  []string{"request_policy:all_shards", "response_policy:one_succeeded"},
+			Runs: command.AllShards, Merge: command.OneSucceeded,
 			Since: "2.6.0", Cost: "O(1)", Sum: "Terminates a running script that has not written yet."},
 		{Name: "load", Arity: 3, Flags: command.NoScript | command.Stale | command.Free | command.Applied, Cats: command.CatScripting, Run: server(cmdSCRIPTLOAD),
 			Tips:  []string{"request_policy:all_nodes", "response_policy:all_succeeded"},
 			Since: "2.6.0", Syntax: "script", Cost: "O(N), N being the length of the script", Sum: "Loads a script into the cache."},
-		{Name: "show", Arity: 3, Flags: command.NoScript | command.Stale | command.Free, Cats: command.CatScripting, Run: server(cmdSCRIPTSHOW),
+		{Name: "show", Arity: 3, Flags: command.NoScript | command.Stale | command.Free, Runs: command.Coordinator, Cats: command.CatScripting, Run: server(cmdSCRIPTSHOW),
 			Since: "8.0.0", Syntax: "sha1", Cost: "O(1)", Sum: "Shows a cached script; as in Valkey."},
 	}}}
 }

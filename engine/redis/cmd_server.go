@@ -11,30 +11,30 @@ import (
 )
 
 func serverCommands() []*command.Row {
-	flush := func(name, cost, sum string, run func(*client) error) *command.Row {
-		return &command.Row{Name: name, Arity: -1, Flags: command.Write, Cats: command.CatKeyspace | command.CatDangerous, Run: server(run),
-			Tips:  []string{"request_policy:all_shards", "response_policy:all_succeeded"},
+	flush := func(name string, more command.Flags, cost, sum string, run func(*client) error) *command.Row {
+		return &command.Row{Name: name, Arity: -1, Flags: command.Write | command.WholeDB | more, Cats: command.CatKeyspace | command.CatDangerous, Run: server(run),
+			Runs: command.AllShards, Merge: command.AllSucceeded,
 			Group: "server", Since: "1.0.0", Syntax: "[async:<ASYNC^4.0.0 | SYNC^6.2.0>]", Cost: cost, Sum: sum,
 			Past: []command.Change{{Version: "4.0.0", What: "`ASYNC`."}, {Version: "6.2.0", What: "`SYNC`."}}}
 	}
 	return []*command.Row{
 		{Name: "dbsize", Arity: 1, Flags: command.ReadOnly | command.Fast, Cats: command.CatKeyspace, Run: server(cmdDBSIZE),
-			Tips:  []string{"request_policy:all_shards", "response_policy:agg_sum"},
+			Runs: command.AllShards, Merge: command.Sum,
 			Group: "server", Since: "1.0.0", Cost: "O(1)", Sum: "Counts the keys of the database."},
-		flush("flushall", "O(N), N being the number of keys in all databases", "Empties all databases.", cmdFLUSHALL),
-		flush("flushdb", "O(N), N being the number of keys in the database", "Empties the database.", cmdFLUSHDB),
-		{Name: "info", Arity: -1, Flags: command.Loading | command.Stale | command.Free, Cats: command.CatDangerous, Run: server(cmdINFO),
+		flush("flushall", command.AllDBs, "O(N), N being the number of keys in all databases", "Empties all databases.", cmdFLUSHALL),
+		flush("flushdb", 0, "O(N), N being the number of keys in the database", "Empties the database.", cmdFLUSHDB),
+		{Name: "info", Arity: -1, Flags: command.Loading | command.Stale | command.Free | command.Unlimited, Cats: command.CatDangerous, Run: server(cmdINFO),
 			Tips:  []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
 			Group: "server", Since: "1.0.0", Syntax: "[section...]", Cost: "O(1)", Past: []command.Change{{Version: "7.0.0", What: "Several sections."}},
 			Sum: "Returns server information and statistics."},
-		{Name: "lolwut", Arity: -1, Flags: command.ReadOnly | command.Fast, Run: server(cmdLOLWUT),
+		{Name: "lolwut", Arity: -1, Flags: command.ReadOnly | command.Fast, Runs: command.AnyNode, Run: server(cmdLOLWUT),
 			Group: "server", Since: "5.0.0", Syntax: `["VERSION" version:int]`, Sum: "Returns the version."},
 		{Name: "shutdown", Arity: -1, Flags: command.Admin | command.NoScript | command.Loading | command.Stale | command.NoMulti | command.AllowBusy | command.Free, Run: server(cmdSHUTDOWN),
 			Group: "server", Since: "1.0.0", Syntax: "[nosave_save:<NOSAVE | SAVE>] [NOW]^7.0.0 [FORCE]^7.0.0 [SAFE]^9.0.0 [FAILOVER]^9.0.0 [ABORT]^7.0.0",
 			Cost: "O(1)", Past: []command.Change{{Version: "7.0.0", What: "`NOW`, `FORCE` and `ABORT`."}, {Version: "9.0.0", What: "`SAFE` and `FAILOVER`, as in Valkey."}}, Sum: "Shuts down the server."},
-		{Name: "swapdb", Arity: 3, Flags: command.Write | command.Fast, Cats: command.CatKeyspace | command.CatDangerous, Run: server(cmdSWAPDB),
+		{Name: "swapdb", Arity: 3, Flags: command.Write | command.Fast | command.WholeDB, DBs: []command.DBSpec{{At: 1}, {At: 2}}, Cats: command.CatKeyspace | command.CatDangerous, Run: server(cmdSWAPDB),
 			Group: "server", Since: "4.0.0", Syntax: "index1:int index2:int", Cost: "O(1)", Sum: "Swaps two databases."},
-		{Name: "time", Arity: 1, Flags: command.Loading | command.Stale | command.Fast | command.Free, Run: server(cmdTIME), Tips: []string{"nondeterministic_output"},
+		{Name: "time", Arity: 1, Flags: command.Loading | command.Stale | command.Fast | command.Free, Runs: command.AnyNode, Run: server(cmdTIME), Tips: []string{"nondeterministic_output"},
 			Group: "server", Since: "2.6.0", Cost: "O(1)", Sum: "Returns the server's time."},
 	}
 }

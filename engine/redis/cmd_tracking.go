@@ -21,9 +21,9 @@ func trackingSubcommands() []*command.Row {
 	on.Cost = "O(1), and O(N) for N prefixes."
 	return []*command.Row{
 		sub("caching", 3, "6.0.0", "mode:<YES | NO>", "Sets whether the keys of the next command are tracked.", cmdCLIENTCACHING),
-		sub("getredir", 2, "6.0.0", "", "Returns the ID of the connection that receives the invalidations.", cmdCLIENTGETREDIR),
+		sub("getredir", 2, "6.0.0", "", "Returns the ID of the connection that receives the invalidations.", cmdCLIENTGETREDIR).RunsOn(command.Coordinator),
 		on,
-		sub("trackinginfo", 2, "6.2.0", "", "Returns the connection's tracking settings.", cmdCLIENTTRACKINGINFO),
+		sub("trackinginfo", 2, "6.2.0", "", "Returns the connection's tracking settings.", cmdCLIENTTRACKINGINFO).RunsOn(command.Coordinator),
 	}
 }
 

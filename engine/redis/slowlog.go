@@ -161,12 +161,12 @@ func (s *slowlog) trim() {
 func slowlogCommands() []*command.Row {
 	const all = "request_policy:all_nodes"
 	return []*command.Row{{Name: "slowlog", Arity: -2, Group: "server", Since: "2.2.12", Cost: "Depends on the subcommand.", Sum: "Commands for the log of slow commands.", Subs: []*command.Row{
-		{Name: "get", Arity: -2, Flags: command.Admin | command.Loading | command.Stale | command.Free, Tips: []string{all, "nondeterministic_output"}, Run: server(cmdSLOWLOGGET),
+		{Name: "get", Arity: -2, Flags: command.Admin | command.Managed | command.Loading | command.Stale | command.Free, Tips: []string{all, "nondeterministic_output"}, Run: server(cmdSLOWLOGGET),
 			Since: "2.2.12", Syntax: "[count:int]", Cost: "O(N), N being the number of entries returned", Past: []command.Change{{Version: "4.0.0", What: "Address and name of the client."}},
 			Sum: "Shows the latest slow commands."},
-		{Name: "len", Arity: 2, Flags: command.Admin | command.Loading | command.Stale | command.Free, Tips: []string{all, "response_policy:agg_sum", "nondeterministic_output"}, Run: server(cmdSLOWLOGLEN),
+		{Name: "len", Arity: 2, Flags: command.Admin | command.Managed | command.Loading | command.Stale | command.Free, Tips: []string{all, "response_policy:agg_sum", "nondeterministic_output"}, Run: server(cmdSLOWLOGLEN),
 			Since: "2.2.12", Cost: "O(1)", Sum: "Returns the number of entries in the slow log."},
-		{Name: "reset", Arity: 2, Flags: command.Admin | command.Loading | command.Stale | command.Free, Tips: []string{all, "response_policy:all_succeeded"}, Run: server(cmdSLOWLOGRESET),
+		{Name: "reset", Arity: 2, Flags: command.Admin | command.Managed | command.Loading | command.Stale | command.Free, Tips: []string{all, "response_policy:all_succeeded"}, Run: server(cmdSLOWLOGRESET),
 			Since: "2.2.12", Cost: "O(N), N being the number of entries", Sum: "Clears the slow log."},
 		{Name: "help", Arity: 2, Flags: command.Loading | command.Stale | command.Free, Run: server(cmdSLOWLOGHELP), Since: "6.2.0", Cost: "O(1)", Sum: "Lists the subcommands."},
 	}}}

@@ -17,14 +17,14 @@ import (
 )
 
 func slotMoveRows() []*command.Row {
-	row := func(name string, arity int, syntax, sum string, run func(Request) error) *command.Row {
-		return &command.Row{Name: name, Arity: arity, Flags: command.Admin | command.Stale | command.NoAsyncLoading | command.Free, Since: "9.0.0", Syntax: syntax, Cost: "O(N), N being the number of slots and migrations", Sum: sum, Run: handler(run)}
+	row := func(name string, arity int, more command.Flags, syntax, sum string, run func(Request) error) *command.Row {
+		return &command.Row{Name: name, Arity: arity, Flags: command.Admin | command.Stale | command.NoAsyncLoading | command.Free | more, Since: "9.0.0", Syntax: syntax, Cost: "O(N), N being the number of slots and migrations", Sum: sum, Run: handler(run)}
 	}
 	return []*command.Row{
-		row("migrateslots", -4, `migration:{"SLOTSRANGE" start-slot_end-slot:{start-slot:int end-slot:int}... "NODE" node-id}...`, "Migrates slot ranges from this node to other nodes.", inCluster(cmdCLUSTERMIGRATESLOTS)),
-		row("getslotmigrations", 2, "", "Lists the slot migrations from and to this node.", inCluster(cmdCLUSTERGETSLOTMIGRATIONS)),
-		row("cancelslotmigrations", 2, "", "Cancels all slot migrations from this node.", inCluster(cmdCLUSTERCANCELSLOTMIGRATIONS)),
-		row("syncslots", -3, "subcommand:<GIVE | ACK> move [question:int]", "Internal command that the target of a slot migration sends to the source.", cmdCLUSTERSYNCSLOTS),
+		row("migrateslots", -4, command.AllDBs, `migration:{"SLOTSRANGE" start-slot_end-slot:{start-slot:int end-slot:int}... "NODE" node-id}...`, "Migrates slot ranges from this node to other nodes.", inCluster(cmdCLUSTERMIGRATESLOTS)),
+		row("getslotmigrations", 2, command.Managed, "", "Lists the slot migrations from and to this node.", inCluster(cmdCLUSTERGETSLOTMIGRATIONS)),
+		row("cancelslotmigrations", 2, command.AllDBs, "", "Cancels all slot migrations from this node.", inCluster(cmdCLUSTERCANCELSLOTMIGRATIONS)),
+		row("syncslots", -3, 0, "subcommand:<GIVE | ACK> move [question:int]", "Internal command that the target of a slot migration sends to the source.", cmdCLUSTERSYNCSLOTS),
 	}
 }
 

@@ -29,45 +29,47 @@ func Commands() []*command.Row {
 	replicate.Past = []command.Change{{Version: "9.0.0", What: "`NO ONE`."}}
 	setslot := sub("setslot", -4, alter, "3.0.0", `slot:int subcommand:<"IMPORTING" node-id | "MIGRATING" node-id | "NODE" node-id | STABLE> ["TIMEOUT" timeout:int]^8.0.0`, "O(1)", "Assigns a slot to a node, or sets its migration state.")
 	setslot.Past = []command.Change{{Version: "8.0.0", What: "`TIMEOUT`, as in Valkey."}}
+	getKeys := varies(answers(sub("getkeysinslot", 4, command.Stale|command.HeaderOnly, "3.0.0", "slot:int count:int", "O(N), N being the number of keys asked for", "Lists keys in a slot."), cmdCLUSTERGETKEYSINSLOT))
+	getKeys.DBs = []command.DBSpec{{}}
 	subs := []*command.Row{
 		sub("addslots", -3, alter, "3.0.0", "slot:int...", slots, "Assigns slots to this node."),
 		sub("addslotsrange", -4, alter, "7.0.0", "start-slot_end-slot:{start-slot:int end-slot:int}...", slots, "Assigns slot ranges to this node."),
 		varies(sub("bumpepoch", 2, alter, "3.0.0", "", "O(1)", "Increments the configuration epoch.")),
-		varies(sub("count-failure-reports", 3, command.Admin|plain, "3.0.0", "node-id", "O(N), N being the number of reports", "Counts the failure reports for a node.")),
+		varies(sub("count-failure-reports", 3, command.Admin|command.Managed|plain, "3.0.0", "node-id", "O(N), N being the number of reports", "Counts the failure reports for a node.")),
 		answers(sub("countkeysinslot", 3, plain, "3.0.0", "slot:int", "O(1)", "Counts the keys of a slot."), cmdCLUSTERCOUNTKEYSINSLOT),
 		sub("delslots", -3, alter, "3.0.0", "slot:int...", slots, "Unassigns slots from this node."),
 		sub("delslotsrange", -4, alter, "7.0.0", "start-slot_end-slot:{start-slot:int end-slot:int}...", slots, "Unassigns slot ranges from this node."),
 		sub("failover", -2, alter, "3.0.0", "[options:<FORCE | TAKEOVER>]", "O(1)", "Promotes a replica to replace its master."),
 		sub("flushslots", 2, alter, "3.0.0", "", "O(1)", "Unassigns all slots from this node."),
 		sub("forget", 3, alter, "3.0.0", "node-id", "O(1)", "Removes a node from the node table."),
-		varies(answers(sub("getkeysinslot", 4, command.Stale, "3.0.0", "slot:int count:int", "O(N), N being the number of keys asked for", "Lists keys in a slot."), cmdCLUSTERGETKEYSINSLOT)),
+		getKeys,
 		sub("help", 2, command.Loading|plain, "5.0.0", "", "O(1)", "Lists the subcommands."),
 		varies(sub("info", 2, plain, "3.0.0", "", "O(1)", "Returns the state of the cluster.")),
-		answers(sub("keyslot", 3, plain, "3.0.0", "key", "O(N), N being the length of the key", "Returns the slot of a key."), cmdCLUSTERKEYSLOT),
+		answers(sub("keyslot", 3, plain, "3.0.0", "key", "O(N), N being the length of the key", "Returns the slot of a key."), cmdCLUSTERKEYSLOT).RunsOn(command.AnyNode),
 		varies(sub("links", 2, plain, "7.0.0", "", nodes, "Lists the connections to other nodes.")),
 		meet,
 		sub("myid", 2, plain, "3.0.0", "", "O(1)", "Returns this node's ID."),
 		sub("myshardid", 2, plain, "7.2.0", "", "O(1)", "Returns the ID of this node's shard."),
 		varies(sub("nodes", 2, plain, "3.0.0", "", nodes, "Describes the nodes.")),
-		varies(sub("replicas", 3, command.Admin|plain, "5.0.0", "node-id", nodes, "Lists a node's replicas.")),
+		varies(sub("replicas", 3, command.Admin|command.Managed|plain, "5.0.0", "node-id", nodes, "Lists a node's replicas.")),
 		replicate,
 		sub("reset", -2, command.Admin|command.NoScript|plain, "3.0.0", "[hard_soft:<HARD | SOFT>]", nodes, "Resets this node's cluster state."),
 		sub("saveconfig", 2, alter, "3.0.0", "", "O(1)", "Writes the cluster's configuration to disk."),
 		sub("set-config-epoch", 3, alter, "3.0.0", "config-epoch:int", "O(1)", "Sets the configuration epoch of a new node."),
 		setslot,
 		varies(sub("shards", 2, plain, "7.0.0", "", nodes, "Lists shards with their slots and nodes.")),
-		replaced(varies(sub("slaves", 3, command.Admin|plain, "3.0.0", "node-id", nodes, "Lists a node's replicas.")), "5.0.0", "`CLUSTER REPLICAS`"),
+		replaced(varies(sub("slaves", 3, command.Admin|command.Managed|plain, "3.0.0", "node-id", nodes, "Lists a node's replicas.")), "5.0.0", "`CLUSTER REPLICAS`"),
 		slotsRow,
 	}
 	subs = append(append(subs, slotMoveRows()...), slotStatsRow(),
-		&command.Row{Name: "flushslot", Arity: -3, Flags: command.Write | command.Admin | command.NoAsyncLoading, Cats: command.CatKeyspace, Since: "9.0.0", Syntax: "slot:int [flush-type:<ASYNC | SYNC>]",
+		&command.Row{Name: "flushslot", Arity: -3, Flags: command.Write | command.Admin | command.NoAsyncLoading | command.Managed | command.AllDBs, SlotAt: 2, Cats: command.CatKeyspace, Since: "9.0.0", Syntax: "slot:int [flush-type:<ASYNC | SYNC>]",
 			Cost: "O(N), N being the number of keys in the slot", Sum: "Removes all keys of a slot.", Run: handler(inCluster(cmdCLUSTERFLUSHSLOT))})
 	one := func(name string, f command.Flags, sum string) *command.Row {
 		return &command.Row{Name: name, Arity: 1, Flags: f | command.Fast | command.Free, Cats: command.CatConnection, Group: "cluster", Since: "3.0.0", Cost: "O(1)", Sum: sum, Run: handler(inCluster(clusterHandlers[name]))}
 	}
 	return []*command.Row{
 		{Name: "cluster", Arity: -2, Group: "cluster", Since: "3.0.0", Cost: "Depends on the subcommand.", Sum: "Commands of cluster mode.", Subs: subs},
-		{Name: "clusterscan", Arity: -2, Flags: command.ReadOnly, Cats: command.CatKeyspace, Keys: command.OneKey(command.NotKey), Tips: []string{"nondeterministic_output", "request_policy:special", "response_policy:special"},
+		{Name: "clusterscan", Arity: -2, Flags: command.ReadOnly | command.HeaderOnly, Runs: command.ThisServer, StandsFor: "scan", Cats: command.CatKeyspace, Keys: command.OneKey(command.NotKey), Tips: []string{"nondeterministic_output", "request_policy:special", "response_policy:special"},
 			Group: "cluster", Since: "9.1.0", Syntax: `cursor ["MATCH" pattern:pattern] ["COUNT" count:int] ["TYPE" type] ["SLOT" slot:int]`,
 			Cost: "O(1) per call, O(N) for a full iteration over the cluster's N keys", Sum: "Incrementally iterates over the keys of the cluster.", Run: handler(inCluster(cmdCLUSTERSCAN))},
 		one("asking", 0, "Indicates that the next command follows an ASK redirection."),

@@ -9,7 +9,8 @@ import (
 
 // Subcommands returns the rows for the engine's handlers.
 func Subcommands(verify, assume func(*command.Context) error) []*command.Row {
-	const flags = command.Admin | command.NoScript | command.NoMulti | command.Loading | command.Stale | command.Free
+	// Managed, because nodes of earlier releases reject a rule that names them. They refuse every restricted user anyway.
+	const flags = command.Admin | command.Managed | command.NoScript | command.NoMulti | command.Loading | command.Stale | command.Free
 	return []*command.Row{
 		{Name: "verify", Arity: 4, Flags: flags, Run: verify, Since: "7.2.0", Syntax: "username password", Cost: "O(1)",
 			Sum: "Checks a login on behalf of a gateway's client, and returns a credential and its lifetime."},

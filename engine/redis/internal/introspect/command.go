@@ -14,7 +14,7 @@ func Commands() []*command.Row {
 	const f = command.Loading | command.Stale | command.Free
 	order := []string{"nondeterministic_output_order"}
 	sub := func(name string, arity int, since, syntax, cost, sum string, run func(client) error) *command.Row {
-		return &command.Row{Name: name, Arity: arity, Flags: f, Cats: command.CatConnection, Since: since, Syntax: syntax, Cost: cost, Sum: sum, Run: handler(run)}
+		return &command.Row{Name: name, Arity: arity, Flags: f, Cats: command.CatConnection, Runs: command.AnyNode, Since: since, Syntax: syntax, Cost: cost, Sum: sum, Run: handler(run)}
 	}
 	docs := sub("docs", -2, "7.0.0", "[command-name...]", "O(N), N being the number of commands asked for", "Documents commands.", cmdCOMMANDDOCS)
 	info := sub("info", -2, "2.8.13", "[command-name...]", "O(N), N being the number of commands asked for", "Describes commands.", cmdCOMMANDINFO)
@@ -22,7 +22,7 @@ func Commands() []*command.Row {
 	list := sub("list", -2, "7.0.0", `["FILTERBY" filterby:<"MODULE" module-name | "ACLCAT" category | "PATTERN" pattern:pattern>]`,
 		"O(N), N being the number of commands", "Lists command names.", cmdCOMMANDLIST)
 	docs.Tips, info.Tips, list.Tips = order, order, order
-	return []*command.Row{{Name: "command", Arity: -1, Flags: f, Cats: command.CatConnection, Tips: order, Group: "server", Since: "2.8.13", Run: handler(cmdCOMMAND),
+	return []*command.Row{{Name: "command", Arity: -1, Flags: f, Cats: command.CatConnection, Runs: command.AnyNode, Tips: order, Group: "server", Since: "2.8.13", Run: handler(cmdCOMMAND),
 		Cost: "O(N), N being the number of commands", Sum: "Describes all commands.", Subs: []*command.Row{
 			sub("count", 2, "2.8.13", "", "O(1)", "Counts the commands.", cmdCOMMANDCOUNT),
 			docs,

@@ -16,11 +16,11 @@ import (
 // StateRows returns the subcommands of CACHESRV that expose the registry.
 func StateRows() []*command.Row {
 	return []*command.Row{
-		{Name: "state", Arity: -3, Flags: command.Admin | command.NoScript | command.NoMulti, Run: cmdSTATE, Since: "7.2.0",
+		{Name: "state", Arity: -3, Flags: command.Admin | command.NoScript | command.NoMulti | command.Managed | command.HeaderOnly, Run: cmdSTATE, Since: "7.2.0",
 			Syntax: `action:<LIST | TYPES | EXPORT> [state] [cursor:int] ["COUNT" count:int]`, Cost: "O(N), N being the number of definitions, or COUNT for the state of keys",
 			Tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
 			Sum:  "Lists the kinds of state and the data types, or exports one kind as commands."},
-		{Name: "key-state", Arity: 3, Flags: command.ReadOnly, Cats: command.CatKeyspace, Keys: command.KeyAt(2, command.RO|command.Reads), Run: cmdKEYSTATE, Since: "7.2.0",
+		{Name: "key-state", Arity: 3, Flags: command.ReadOnly | command.HeaderOnly, Cats: command.CatKeyspace, Keys: command.KeyAt(2, command.RO|command.Reads), Run: cmdKEYSTATE, Since: "7.2.0",
 			Syntax: "key:key0", Cost: "O(N), N being the size of the key's state", Sum: "Exports the state of a key other than its value as commands."},
 	}
 }

@@ -15,7 +15,7 @@ import (
 func Commands() []*command.Row {
 	const a = command.RW | command.Reads | command.Deletes
 	return []*command.Row{
-		{Name: "migrate", Arity: -6, Flags: command.Write, Cats: command.CatKeyspace | command.CatDangerous, Run: func(c *command.Context) error { return cmdMIGRATE(client{c, c.Host.(Client)}) }, Tips: []string{"nondeterministic_output"}, Group: "generic", Since: "2.6.0",
+		{Name: "migrate", Arity: -6, Flags: command.Write | command.Restricted | command.Migrates, Runs: command.ThisServer, Cats: command.CatKeyspace | command.CatDangerous, Run: func(c *command.Context) error { return cmdMIGRATE(client{c, c.Host.(Client)}) }, Tips: []string{"nondeterministic_output"}, Group: "generic", Since: "2.6.0",
 			Keys: []command.KeySpec{{Access: a, First: 3, Step: 1, Find: migrateOne}, {Access: a | command.Incomplete, Keyword: "keys", First: -2, Last: -1, Step: 1, Find: migrateKeys}},
 			Syntax: `host port:int key_or_empty_string:<key:key0 | empty_string=> destination-db:int timeout:int [COPY]^3.0.0 [REPLACE]^3.0.0 ` +
 				`[authentication:<"AUTH" password^4.0.7 | username_password:{"AUTH2" username password}^6.0.0>] ["KEYS" key:key1...]^3.0.6`,

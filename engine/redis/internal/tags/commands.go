@@ -13,15 +13,15 @@ import (
 
 // Subcommands returns the rows that belong to CACHESRV.
 func Subcommands() []*command.Row {
-	const keyless = command.Write | command.OwnLocks | command.NoScript | command.Callable
+	const keyless = command.Write | command.OwnLocks | command.NoScript | command.Callable | command.Idempotent
 	return []*command.Row{
-		{Name: "tag", Arity: -4, Flags: command.Write | command.DenyOOM | command.Fast, Cats: command.CatKeyspace, Keys: command.KeyAt(2, command.RW|command.Updates), Run: cmdTAG,
+		{Name: "tag", Arity: -4, Flags: command.Write | command.DenyOOM | command.Fast | command.Accompanies, Cats: command.CatKeyspace, Keys: command.KeyAt(2, command.RW|command.Updates), Run: cmdTAG,
 			Since: "7.2.0", Syntax: "key:key0 tag...", Cost: "O(1) for each tag", Sum: "Adds tags to a key."},
 		{Name: "tags", Arity: 3, Flags: command.ReadOnly | command.Fast, Cats: command.CatKeyspace, Keys: command.KeyAt(2, command.RO|command.Reads), Run: cmdTAGS,
 			Since: "7.2.0", Syntax: "key:key0", Cost: "O(N), N being the number of tags", Sum: "Lists the tags of a key."},
-		{Name: "invalidate", Arity: -3, Flags: keyless, Cats: command.CatKeyspace, Run: cmdINVALIDATE,
+		{Name: "invalidate", Arity: -3, Flags: keyless, Runs: command.Coordinator, Merge: command.Sum, Cats: command.CatKeyspace, Run: cmdINVALIDATE,
 			Since: "7.2.0", Syntax: "tag...", Cost: "O(N), N being the number of matching keys", Sum: "Deletes the keys that have one of the tags, on all shards."},
-		{Name: "invalidate-prefix", Arity: -3, Flags: keyless, Cats: command.CatKeyspace | command.CatDangerous, Run: cmdINVALIDATEPREFIX,
+		{Name: "invalidate-prefix", Arity: -3, Flags: keyless, Runs: command.Coordinator, Cats: command.CatKeyspace | command.CatDangerous, Run: cmdINVALIDATEPREFIX,
 			Since: "7.2.0", Syntax: "prefix", Cost: "O(1), and O(N) in the background, N being the number of keys in the database",
 			Sum: "Deletes the keys with a prefix in the background, on all shards."},
 		{Name: "tags-dropped", Arity: 4, Flags: command.Write | command.System, Keys: command.KeyAt(2, command.RW|command.Updates), Run: cmdTAGSDROPPED,

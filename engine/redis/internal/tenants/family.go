@@ -48,7 +48,7 @@ const (
 	limitsState = "limits"
 )
 
-const rowFlags = command.Write | command.NoData | command.Admin | command.NoScript | command.Callable
+const rowFlags = command.Write | command.NoData | command.Admin | command.Managed | command.NoScript | command.Callable
 
 var allShards = []string{"request_policy:all_shards", "response_policy:special"}
 

@@ -22,13 +22,13 @@ func Family() command.Family {
 	)
 	inserts, reads := command.OneKey(command.RW|command.Inserts), command.OneKey(command.RO|command.Reads)
 	rows := []*command.Row{
-		{Name: "bf.reserve", Arity: -4, Flags: write, Keys: inserts, Run: cmdRESERVE,
+		{Name: "bf.reserve", Arity: -4, Flags: write, Needs: command.FeatureRedisBloom, Keys: inserts, Run: cmdRESERVE,
 			Syntax: `key:key0 error-rate:double capacity:int ["EXPANSION" expansion:int] [NONSCALING]`, Cost: "O(N), N being the capacity", Sum: "Creates an empty Bloom filter."},
 		{Name: "bf.add", Arity: 3, Flags: write | command.Brief, Keys: inserts, Run: cmdADD,
 			Syntax: "key:key0 item", Cost: perItem, Sum: "Adds an item to a Bloom filter, creating the filter if necessary."},
 		{Name: "bf.madd", Arity: -3, Flags: write, Keys: inserts, Run: cmdMADD,
 			Syntax: "key:key0 item...", Cost: perItem, Sum: "Adds items to a Bloom filter, creating the filter if necessary."},
-		{Name: "bf.insert", Arity: -4, Flags: write, Keys: inserts, Run: cmdINSERT,
+		{Name: "bf.insert", Arity: -4, Flags: write, MayNeed: command.FeatureRedisBloom | command.FeatureValkeyBloom, Keys: inserts, Run: cmdINSERT,
 			Syntax: `key:key0 ["CAPACITY" capacity:int] ["ERROR" error-rate:double] ["EXPANSION" expansion:int] [NOCREATE] [NONSCALING] ` +
 				`["TIGHTENING" ratio:double] ["SEED" seed] ["VALIDATESCALETO" target:int] ["ITEMS" item...]`,
 			Cost: perItem, Sum: "Adds items to a Bloom filter, creating it with the given options if necessary."},
@@ -45,15 +45,15 @@ func Family() command.Family {
 			Syntax: "key:key0", Cost: "O(1) per sub-filter", Sum: "Describes the sub-filters of a Bloom filter."},
 		{Name: "bf.scandump", Arity: 3, Flags: command.ReadOnly, Keys: reads, Run: cmdSCANDUMP,
 			Syntax: "key:key0 iterator:int", Cost: "O(N), N being the size of the chunk", Sum: "Returns a Bloom filter in chunks."},
-		{Name: "bf.loadchunk", Arity: 4, Flags: write, Keys: command.OneKey(command.RW | command.Updates), Run: cmdLOADCHUNK,
+		{Name: "bf.loadchunk", Arity: 4, Flags: write, Needs: command.FeatureRedisBloom, Keys: command.OneKey(command.RW | command.Updates), Run: cmdLOADCHUNK,
 			Syntax: "key:key0 iterator:int data", Cost: "O(N), N being the size of the filter", Sum: "Restores a chunk that BF.SCANDUMP returned."},
-		{Name: "bf.load", Arity: 3, Flags: write, Keys: inserts, Run: cmdLOAD,
+		{Name: "bf.load", Arity: 3, Flags: write, Needs: command.FeatureValkeyBloom, Keys: inserts, Run: cmdLOAD,
 			Syntax: "key:key0 data", Cost: "O(N), N being the size of the filter", Sum: "Restores a Bloom filter from Valkey's append-only file."},
 	}
 	for _, row := range rows {
 		row.Group, row.Since = "bf", "8.0.0"
 	}
-	return command.Family{Commands: rows, Category: "bloom", Module: sketch.Module, Types: []*command.Type{{
+	return command.Family{Commands: rows, Category: "bloom", Module: sketch.Module, Needs: command.FeatureBloom, Types: []*command.Type{{
 		ID: id, Name: redisType.Name, NameOf: nameOf, Encodings: [4]string{"raw"},
 		Modules: []string{redisType.Name, valkeyType.Name}, Check: check, Load: load, Save: save,
 	}}}

@@ -75,7 +75,7 @@ func addAll(c *command.Context, f filter, items [][]byte, created *options) erro
 	// A replica has no memory limit, so it must not get the items that were refused here.
 	if created != nil {
 		created.record(c, items[:done])
-	} else if c.Tx.Journalling() && (failure != nil || c.Cmd.Name == "bf.insert") {
+	} else if hasOptions := len(c.Args) > 2+len(items); c.Tx.Journalling() && (failure != nil || hasOptions) {
 		// The options of BF.INSERT have no effect here, but would suggest a format, and may be unknown to a replica.
 		c.Record(append([][]byte{[]byte("BF.MADD"), c.Args[1]}, items[:done]...)...)
 	}

@@ -58,7 +58,7 @@ func Family() command.Family {
 	for _, row := range rows {
 		row.Group, row.Since = "cms", "8.0.0"
 	}
-	return command.Family{Commands: rows, Category: "cms", Module: sketch.Module, Types: []*command.Type{{
+	return command.Family{Commands: rows, Category: "cms", Module: sketch.Module, Needs: command.FeatureSketches, Types: []*command.Type{{
 		ID: id, Name: moduleType.Name, Encodings: [4]string{"raw"},
 		Modules: []string{moduleType.Name}, Check: check, Load: load, Save: save,
 	}}}

@@ -10,8 +10,6 @@
 package ft
 
 import (
-	"slices"
-
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
@@ -21,6 +19,7 @@ func Family() command.Family {
 		Commands: append(rows(), refusedRows()...),
 		Category: "search",
 		Module:   command.Module{Name: "search", Version: 80800},
+		Needs:    command.FeatureSearch,
 		Start:    start,
 		Flushed:  flushed,
 		Aux:      states(),
@@ -40,7 +39,7 @@ func rows() []*command.Row {
 		grow   = command.Write | command.DenyOOM
 	)
 	list := []*command.Row{
-		{Name: "ft.create", Arity: -5, Flags: grow, Run: handler(cmdCREATE), Syntax: `index [option...] "SCHEMA" field...`,
+		{Name: "ft.create", Arity: -5, Flags: grow | command.Callable, Run: handler(cmdCREATE), Syntax: `index [option...] "SCHEMA" field...`,
 			Cost: scanCost, Sum: "Creates an index on hashes or JSON documents."},
 		{Name: "ft.alter", Arity: -6, Flags: grow, Run: handler(cmdALTER), Syntax: `index [SKIPINITIALSCAN] SCHEMA "ADD" field...`,
 			Cost: scanCost, Sum: "Adds fields to an index."},
@@ -51,7 +50,7 @@ func rows() []*command.Row {
 			Gone: command.Deprecation{Since: "2.0.0", Instead: "`FT.DROPINDEX`"}},
 		{Name: "ft.aliasadd", Arity: 3, Flags: grow, Run: handler(cmdALIASADD), Syntax: "alias index",
 			Cost: "O(1)", Sum: "Adds an alias to an index."},
-		{Name: "ft.aliasupdate", Arity: 3, Flags: grow, Run: handler(cmdALIASUPDATE), Syntax: "alias index",
+		{Name: "ft.aliasupdate", Arity: 3, Flags: grow | command.Callable, Run: handler(cmdALIASUPDATE), Syntax: "alias index",
 			Cost: "O(1)", Sum: "Adds an alias to an index, or moves it there."},
 		{Name: "ft.aliasdel", Arity: 2, Flags: change, Run: handler(cmdALIASDEL), Syntax: "alias",
 			Cost: "O(1)", Sum: "Removes an alias."},
@@ -59,13 +58,13 @@ func rows() []*command.Row {
 			Cost: "O(N), N being the number of aliases", Sum: "Returns the aliases of an index."},
 		{Name: "ft._aliaslist", Arity: 1, Flags: read, Run: handler(cmdALLALIASES),
 			Cost: "O(N), N being the number of aliases", Sum: "Returns all aliases with their indexes."},
-		{Name: "ft._list", Arity: 1, Flags: read, Cats: command.CatAdmin, Run: handler(cmdLIST),
+		{Name: "ft._list", Arity: 1, Flags: read | command.Callable, Cats: command.CatAdmin, Run: handler(cmdLIST),
 			Cost: "O(N), N being the number of indexes", Sum: "Returns the names of the indexes."},
-		{Name: "ft.info", Arity: 2, Flags: read, Run: handler(cmdINFO), Syntax: "index",
+		{Name: "ft.info", Arity: 2, Flags: read | command.Callable, Run: handler(cmdINFO), Syntax: "index",
 			Cost: "O(N), N being the number of fields", Sum: "Returns the definition and statistics of an index."},
-		{Name: "ft.search", Arity: -3, Flags: read, Run: handler(cmdSEARCH), Syntax: querySyntax,
+		{Name: "ft.search", Arity: -3, Flags: read | command.Callable, Run: handler(cmdSEARCH), Syntax: querySyntax,
 			Cost: queryCost, Sum: "Returns the documents that match a query."},
-		{Name: "ft.aggregate", Arity: -3, Flags: read, Run: handler(cmdAGGREGATE), Syntax: querySyntax,
+		{Name: "ft.aggregate", Arity: -3, Flags: read | command.Callable, Run: handler(cmdAGGREGATE), Syntax: querySyntax,
 			Cost: queryCost, Sum: "Transforms, groups and sorts the documents that match a query."},
 		{Name: "ft.profile", Arity: -5, Flags: read, Run: handler(cmdPROFILE),
 			Syntax: `index kind:<SEARCH | AGGREGATE> [LIMITED] "QUERY" query [option...]`,
@@ -77,12 +76,12 @@ func rows() []*command.Row {
 		{Name: "ft.cursor", Arity: -4, Flags: read, Run: handler(cmdCURSOR),
 			Syntax: `action:<READ | DEL> index cursor:int ["COUNT" count:int]`,
 			Cost:   "O(N), N being the number of rows", Sum: "Reads more rows of an aggregation, or deletes its cursor."},
-		{Name: "ft.tagvals", Arity: 3, Flags: read, Cats: command.CatDangerous, Run: handler(cmdTAGVALS), Syntax: "index field",
+		{Name: "ft.tagvals", Arity: 3, Flags: read | command.Callable, Cats: command.CatDangerous, Run: handler(cmdTAGVALS), Syntax: "index field",
 			Cost: "O(N), N being the number of documents", Sum: "Returns the distinct values of a tag field."},
-		{Name: "ft.config", Arity: -3, Flags: command.Admin | command.NoScript, Run: handler(cmdCONFIG),
+		{Name: "ft.config", Arity: -3, Flags: command.Admin | command.NoScript | command.Managed, Runs: command.ThisServer, Run: handler(cmdCONFIG),
 			Syntax: `action:<GET | SET> option [value]`, Cost: "O(1)", Sum: "Reads or changes a search setting.",
 			Gone: command.Deprecation{Since: "8.0.0", Instead: "`CONFIG GET` and `CONFIG SET`"}},
-		{Name: "ft.debug", Arity: 3, Flags: read, Run: handler(cmdDEBUG), Syntax: `"TTL" index`,
+		{Name: "ft.debug", Arity: 3, Flags: read, Runs: command.ThisServer, Run: handler(cmdDEBUG), Syntax: `"TTL" index`,
 			Cost: "O(1)", Sum: "Returns the seconds until a temporary index is dropped."},
 		{Name: "ft.get", Arity: 3, Flags: read, Keys: command.KeyAt(2, command.RO|command.Reads), Run: handler(cmdGET),
 			Syntax: "index key:key0", Cost: "O(N), N being the size of the document", Sum: "Returns an indexed document.",
@@ -95,31 +94,27 @@ func rows() []*command.Row {
 			Gone: command.Deprecation{Since: "2.0.0", Instead: "`DEL`"}},
 
 		// The forms in which changes are replicated.
-		{Name: "ft._createifnx", Arity: -5, Flags: grow | command.System, Run: handler(cmdCREATEIFNX),
+		{Name: "ft._createifnx", Arity: -5, Flags: grow | command.System | command.Callable, Run: handler(cmdCREATEIFNX),
 			Syntax: `index [option...] "SCHEMA" field...`, Cost: scanCost, Sum: "Creates an index unless it exists."},
-		{Name: "ft._alterifnx", Arity: -6, Flags: grow | command.System, Run: handler(cmdALTERIFNX),
+		{Name: "ft._alterifnx", Arity: -6, Flags: grow | command.System | command.Callable, Run: handler(cmdALTERIFNX),
 			Syntax: `index [SKIPINITIALSCAN] SCHEMA "ADD" field...`, Cost: scanCost, Sum: "Adds the fields that an index lacks."},
-		{Name: "ft._dropindexifx", Arity: -2, Flags: change | command.System, Cats: command.CatDangerous, Run: handler(cmdDROPINDEXIFX),
+		{Name: "ft._dropindexifx", Arity: -2, Flags: change | command.System | command.Callable, Cats: command.CatDangerous, Run: handler(cmdDROPINDEXIFX),
 			Syntax: "index [DD]", Cost: "O(1), or O(N) to delete N documents", Sum: "Drops an index if it exists."},
 		{Name: "ft._dropifx", Arity: -2, Flags: change | command.System, Cats: command.CatDangerous, Run: handler(cmdDROPIFX),
 			Syntax: "index [KEEPDOCS]", Cost: "O(N) to delete N documents", Sum: "Drops an index and its documents if it exists."},
-		{Name: "ft._aliasaddifnx", Arity: 3, Flags: grow | command.System, Run: handler(cmdALIASADDIFNX), Syntax: "alias index",
+		{Name: "ft._aliasaddifnx", Arity: 3, Flags: grow | command.System | command.Callable, Run: handler(cmdALIASADDIFNX), Syntax: "alias index",
 			Cost: "O(1)", Sum: "Adds an alias unless it exists."},
-		{Name: "ft._aliasdelifx", Arity: 2, Flags: change | command.System, Run: handler(cmdALIASDELIFX), Syntax: "alias",
+		{Name: "ft._aliasdelifx", Arity: 2, Flags: change | command.System | command.Callable, Run: handler(cmdALIASDELIFX), Syntax: "alias",
 			Cost: "O(1)", Sum: "Removes an alias if it exists."},
 	}
 	for _, row := range list {
 		row.Group, row.Since = "search", "2.0.0"
-		if slices.Contains(callable, row.Name) {
-			row.Flags |= command.Callable
+		if row.Runs == 0 && !row.HasKeys() {
+			row.Runs = command.Coordinator
 		}
 	}
 	return list
 }
-
-// callable are the commands that a coordinator sends to other shards.
-var callable = []string{"ft.create", "ft._createifnx", "ft._alterifnx", "ft._dropindexifx", "ft.aliasupdate", "ft._aliasaddifnx",
-	"ft._aliasdelifx", "ft._list", "ft.info", "ft.search", "ft.aggregate", "ft.tagvals"}
 
 func keysFromSecond() []command.KeySpec {
 	specs := command.AllKeys(command.RO | command.Reads)
@@ -139,7 +134,7 @@ func refusedRows() (list []*command.Row) {
 		{"synonyms", []string{"ft.synupdate", "ft.syndump"}},
 	} {
 		for _, name := range feature.commands {
-			list = append(list, &command.Row{Name: name, Arity: -2, Flags: command.ReadOnly, Group: "search", Since: "2.0.0",
+			list = append(list, &command.Row{Name: name, Arity: -2, Flags: command.ReadOnly, Runs: command.Coordinator, Group: "search", Since: "2.0.0",
 				Syntax: "argument...", Cost: "O(1)", Sum: "Not supported: " + feature.name + ".",
 				Run: handler(func(*request) error { return unsupported(upper(name) + " (" + feature.name + ")") })})
 		}

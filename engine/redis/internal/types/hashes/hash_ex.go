@@ -13,20 +13,20 @@ import (
 const fieldNames = `fields:{"FIELDS" numfields:int field...}`
 
 func hgetdelRow() *command.Row {
-	return &command.Row{Name: "hgetdel", Arity: -5, Flags: command.Write | command.Fast, Cats: command.CatHash, Keys: command.OneKey(command.RW | command.Reads | command.Deletes), Run: cmdHGETDEL,
+	return &command.Row{Name: "hgetdel", Arity: -5, Flags: command.Write | command.Fast, Needs: command.FeatureHashEx, Cats: command.CatHash, Keys: command.OneKey(command.RW | command.Reads | command.Deletes), Run: cmdHGETDEL,
 		Group: "hash", Since: "8.0.0", Syntax: "key:key0 " + fieldNames, Cost: "O(N), N being the number of fields named",
 		Sum: "Reads fields of a hash and deletes them."}
 }
 
 func hgetexRow() *command.Row {
-	return &command.Row{Name: "hgetex", Arity: -5, Flags: command.Write | command.Fast, Cats: command.CatHash, Run: cmdHGETEX,
+	return &command.Row{Name: "hgetex", Arity: -5, Flags: command.Write | command.Fast, Needs: command.FeatureHashEx, Cats: command.CatHash, Run: cmdHGETEX,
 		Keys:  []command.KeySpec{{Notes: "changes expiries only", Access: command.RW | command.Reads | command.Updates, First: 1, Step: 1}},
 		Group: "hash", Since: "8.0.0", Syntax: "key:key0 [expiration:<" + command.ExOptions + "PERSIST>] " + fieldNames,
 		Cost: "O(N), N being the number of fields named", Sum: "Reads fields of a hash and changes or removes their expiry."}
 }
 
 func hsetexRow() *command.Row {
-	return &command.Row{Name: "hsetex", Arity: -6, Flags: command.Write | command.DenyOOM | command.Fast, Cats: command.CatHash, Keys: command.OneKey(command.RW | command.Updates), Run: cmdHSETEX,
+	return &command.Row{Name: "hsetex", Arity: -6, Flags: command.Write | command.DenyOOM | command.Fast, Needs: command.FeatureHashEx, Cats: command.CatHash, Keys: command.OneKey(command.RW | command.Updates), Run: cmdHSETEX,
 		Group: "hash", Since: "8.0.0", Cost: "O(N), N being the number of fields named", Sum: "Sets fields of a hash, optionally with an expiry.",
 		Past:   []command.Change{{Version: "9.1.0", What: "`NX` and `XX`, as in Valkey."}},
 		Syntax: "key:key0 [key-condition:<NX | XX>]^9.1.0 [condition:<FNX | FXX>] [expiration:<" + command.ExOptions + `KEEPTTL>] fields:{"FIELDS" numfields:int data:{field value}...}`}

@@ -13,7 +13,7 @@ func hashExpireCommands() []*command.Row {
 	const cond, fields = " [condition:<NX | XX | GT | LT>]", ` fields:{"FIELDS" numfields:int field...}`
 	const cost = "O(N), N being the number of fields named"
 	set := func(name, syntax, sum string, run func(*command.Context) error) *command.Row {
-		return &command.Row{Name: name, Arity: -6, Flags: command.Write | command.DenyOOM | command.Fast, Cats: command.CatHash, Keys: command.OneKey(command.RW | command.Updates), Run: run,
+		return &command.Row{Name: name, Arity: -6, Flags: command.Write | command.DenyOOM | command.Fast, Needs: command.FeatureFieldExpiry, Cats: command.CatHash, Keys: command.OneKey(command.RW | command.Updates), Run: run,
 			Group: "hash", Since: "7.4.0", Syntax: "key:key0 " + syntax + cond + fields, Cost: cost, Sum: sum}
 	}
 	get := func(name, sum string, run func(*command.Context) error) *command.Row {
@@ -33,7 +33,7 @@ func hashExpireCommands() []*command.Row {
 		httl, hpttl,
 		get("hexpiretime", "Returns the Unix times at which fields of a hash expire.", cmdHEXPIRETIME),
 		get("hpexpiretime", "Returns the Unix times in milliseconds at which fields of a hash expire.", cmdHPEXPIRETIME),
-		{Name: "hpersist", Arity: -5, Flags: command.Write | command.Fast, Cats: command.CatHash, Keys: command.OneKey(command.RW | command.Updates), Run: cmdHPERSIST,
+		{Name: "hpersist", Arity: -5, Flags: command.Write | command.Fast, Needs: command.FeatureFieldExpiry, Cats: command.CatHash, Keys: command.OneKey(command.RW | command.Updates), Run: cmdHPERSIST,
 			Group: "hash", Since: "7.4.0", Syntax: "key:key0" + fields, Cost: cost, Sum: "Removes the TTL of hash fields."},
 		hgetdelRow(), hgetexRow(), hsetexRow(),
 	}

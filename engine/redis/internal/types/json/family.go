@@ -21,6 +21,7 @@ func Family() command.Family {
 	return command.Family{
 		Commands: rows(),
 		Category: "json",
+		Needs:    command.FeatureJSON,
 		Module:   command.Module{Name: "ReJSON", Version: 80800},
 		Types: []*command.Type{{
 			ID: Type, Name: module.Name, Encodings: [4]string{"raw"}, Modules: []string{module.Name},

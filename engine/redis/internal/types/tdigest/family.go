@@ -77,7 +77,7 @@ func Family() command.Family {
 	for _, row := range rows {
 		row.Group, row.Since = "tdigest", "8.0.0"
 	}
-	return command.Family{Commands: rows, Category: "tdigest", Module: sketch.Module, Types: []*command.Type{{
+	return command.Family{Commands: rows, Category: "tdigest", Module: sketch.Module, Needs: command.FeatureSketches, Types: []*command.Type{{
 		ID: id, Name: moduleType.Name, Encodings: [4]string{"raw"},
 		Resident: true, // see digest.observe
 		Modules:  []string{moduleType.Name}, Check: check, Load: load, Save: save, Copied: copied,

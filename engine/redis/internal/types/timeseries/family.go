@@ -43,7 +43,13 @@ func Family() command.Family {
 	row := func(name string, arity int, f command.Flags, keys []command.KeySpec, run func(*command.Context) error, since, syntax, cost, sum string) *command.Row {
 		return &command.Row{Name: name, Arity: arity, Flags: f, Keys: keys, Run: run, Group: "timeseries", Since: since, Syntax: syntax, Cost: cost, Sum: sum}
 	}
+	byLabels := func(cmd *command.Row) *command.Row { // each shard reports its own series, so groups would be incomplete
+		cmd.Flags |= command.NoPolicyTips
+		cmd.Runs, cmd.Merge, cmd.Unmergeable = command.AllShards, command.Concatenate, "GROUPBY"
+		return cmd
+	}
 	return command.Family{
+		Needs: command.FeatureTimeSeries,
 		Commands: []*command.Row{
 			row("ts.create", -2, grows, write, cmdCREATE, "8.0.0", "key:key0 "+create, "O(1)", "Creates a time series."),
 			row("ts.alter", -2, grows, write, cmdALTER, "8.0.0", "key:key0 "+settings+labels, "O(1)", "Changes the settings or labels of a time series."),
@@ -60,10 +66,10 @@ func Family() command.Family {
 			row("ts.range", -4, command.ReadOnly|command.Linked, read, cmdRANGE, "8.0.0", "key:key0 "+between, scanned, "Returns or aggregates a time range, oldest first."),
 			row("ts.revrange", -4, command.ReadOnly|command.Linked, read, cmdREVRANGE, "8.0.0", "key:key0 "+between, scanned, "Returns or aggregates a time range, newest first."),
 			row("ts.info", -2, command.ReadOnly|command.Linked, read, cmdINFO, "8.0.0", "key:key0 [DEBUG]", "O(1)", "Describes a time series."),
-			row("ts.mget", -3, command.ReadOnly, nil, cmdMGET, "8.0.0", "[LATEST]"+filter, matched, "Returns the newest sample of each series whose labels match."),
-			row("ts.mrange", -4, command.ReadOnly, nil, cmdMRANGE, "8.0.0", multi, matched+", plus their ranges", "Returns a time range of each series whose labels match, oldest first."),
-			row("ts.mrevrange", -4, command.ReadOnly, nil, cmdMREVRANGE, "8.0.0", multi, matched+", plus their ranges", "Returns a time range of each series whose labels match, newest first."),
-			row("ts.queryindex", -2, command.ReadOnly, nil, cmdQUERYINDEX, "8.0.0", "filter...", matched, "Lists the series whose labels match."),
+			byLabels(row("ts.mget", -3, command.ReadOnly, nil, cmdMGET, "8.0.0", "[LATEST]"+filter, matched, "Returns the newest sample of each series whose labels match.")),
+			byLabels(row("ts.mrange", -4, command.ReadOnly, nil, cmdMRANGE, "8.0.0", multi, matched+", plus their ranges", "Returns a time range of each series whose labels match, oldest first.")),
+			byLabels(row("ts.mrevrange", -4, command.ReadOnly, nil, cmdMREVRANGE, "8.0.0", multi, matched+", plus their ranges", "Returns a time range of each series whose labels match, newest first.")),
+			byLabels(row("ts.queryindex", -2, command.ReadOnly, nil, cmdQUERYINDEX, "8.0.0", "filter...", matched, "Lists the series whose labels match.")),
 		},
 		Category: "timeseries",
 		Module:   command.Module{Name: "timeseries", Version: 80800},

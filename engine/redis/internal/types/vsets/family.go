@@ -54,15 +54,15 @@ func Family() command.Family {
 	reads, inspects := command.OneKey(command.RO|command.Reads), command.OneKey(command.RO)
 	updates := command.OneKey(command.RW | command.Updates)
 	rows := []*command.Row{
-		{Name: "vadd", Arity: -5, Flags: command.Write | command.DenyOOM, Keys: updates, Run: cmdVADD,
+		{Name: "vadd", Arity: -5, Flags: command.Write | command.DenyOOM, Needs: command.FeatureVectorSets, Keys: updates, Run: cmdVADD,
 			Syntax: `key:key0 ["REDUCE" dim:int] vector:<` + values + `> element [CAS] [quantization:<NOQUANT | Q8 | BIN>] ["EF" candidates:int] ["SETATTR" attributes] ["M" links:int]`,
 			Cost:   "O(EF*log(N))", Sum: "Adds an element to a vector set, or replaces its vector."},
 		{Name: "vsim", Arity: -4, Flags: command.ReadOnly, Keys: reads, Run: cmdVSIM,
 			Syntax: `key:key0 query:<"ELE" element | ` + values + `> [WITHSCORES] [WITHATTRIBS] ["COUNT" results:int] ["EPSILON" distance:double] ["EF" candidates:int] ["FILTER" expression] ["FILTER-EF" effort:int] [TRUTH] [NOTHREAD]`,
 			Cost:   "O(EF*log(N)), and O(N) with TRUTH", Sum: "Returns the elements of a vector set that are most similar to a vector or an element."},
-		{Name: "vrem", Arity: 3, Flags: command.Write, Keys: command.OneKey(command.RW | command.Deletes), Run: cmdVREM,
+		{Name: "vrem", Arity: 3, Flags: command.Write, Needs: command.FeatureVectorSets, Keys: command.OneKey(command.RW | command.Deletes), Run: cmdVREM,
 			Syntax: "key:key0 element", Cost: "O(M^2+log(N))", Sum: "Removes an element from a vector set. Deletes the set with its last element."},
-		{Name: "vsetattr", Arity: 4, Flags: command.Write | command.Fast, Keys: updates, Run: cmdVSETATTR,
+		{Name: "vsetattr", Arity: 4, Flags: command.Write | command.Fast, Needs: command.FeatureVectorSets, Keys: updates, Run: cmdVSETATTR,
 			Syntax: "key:key0 element attributes", Cost: lookup, Sum: "Sets or removes the attributes of an element of a vector set."},
 		{Name: "vgetattr", Arity: 3, Flags: fast, Keys: reads, Run: cmdVGETATTR,
 			Syntax: "key:key0 element", Cost: lookup, Sum: "Returns the attributes of an element of a vector set."},
