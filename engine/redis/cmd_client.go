@@ -13,7 +13,7 @@ import (
 
 func clientCommands() []*command.Row {
 	const plain = command.NoScript | command.Loading | command.Stale | command.Free
-	const kill = plain | command.Admin
+	const kill = plain | command.Admin | command.Managed
 	sub := func(name string, arity int, f command.Flags, since, syntax, sum string, run func(*client) error) *command.Row {
 		return &command.Row{Name: name, Arity: arity, Flags: f, Cats: command.CatConnection, Since: since, Syntax: syntax, Cost: "O(1)", Sum: sum, Run: server(run)}
 	}
@@ -39,7 +39,7 @@ func clientCommands() []*command.Row {
 	unpause.Cost = "O(N), N being the number of paused clients"
 	setinfo := sub("setinfo", 4, plain, "7.2.0", `attr:<"LIB-NAME" libname | "LIB-VER" libver>`, "Sets the name or version of the client library.", cmdCLIENTSETINFO)
 	setinfo.Tips = []string{"request_policy:all_nodes", "response_policy:all_succeeded"}
-	return []*command.Row{{Name: "client", Arity: -2, Group: "connection", Since: "2.4.0", Cost: "Depends on the subcommand.", Sum: "Commands for connections.", Subs: append(trackingSubcommands(),
+	return []*command.Row{{Name: "client", Arity: -2, Flags: command.KeepsCaching, Group: "connection", Since: "2.4.0", Cost: "Depends on the subcommand.", Sum: "Commands for connections.", Subs: append(trackingSubcommands(),
 		sub("capa", -3, plain|command.AllowBusy, "8.0.0", "capability...", "Declares client capabilities: with `redirect`, a replica redirects the client to the primary; as in Valkey.", cmdCLIENTCAPA),
 		sub("import-source", 3, plain, "8.1.0", "enabled:<ON | OFF>", "Makes expired keys visible to the connection while `import-mode` is on; as in Valkey.", cmdCLIENTIMPORTSOURCE),
 		sub("getname", 2, plain, "2.6.9", "", "Returns the connection's name.", cmdCLIENTGETNAME),

@@ -10,13 +10,13 @@ import (
 func transactionCommands() []*command.Row {
 	const first = command.NoScript | command.Loading | command.Stale | command.Fast | command.AllowBusy
 	return []*command.Row{
-		{Name: "multi", Arity: 1, Flags: first | command.Free | command.Immediate, Cats: command.CatTransaction, Run: server(cmdMULTI),
+		{Name: "multi", Arity: 1, Flags: first | command.Free | command.Immediate | command.OpensMulti, Cats: command.CatTransaction, Run: server(cmdMULTI),
 			Group: "transactions", Since: "1.2.0", Cost: "O(1)", Sum: "Starts a transaction: commands are queued until EXEC."},
-		{Name: "exec", Arity: 1, Flags: command.NoScript | command.Loading | command.Stale | command.Quiet | command.Immediate, Cats: command.CatTransaction, Run: server(cmdEXEC),
+		{Name: "exec", Arity: 1, Flags: command.NoScript | command.Loading | command.Stale | command.Quiet | command.Immediate | command.RunsMulti | command.NoHotKeys, Cats: command.CatTransaction, Run: server(cmdEXEC),
 			Group: "transactions", Since: "1.2.0", Cost: "Depends on the queued commands.", Sum: "Atomically runs the queued commands of a transaction."},
 		{Name: "discard", Arity: 1, Flags: first | command.Free | command.Immediate, Cats: command.CatTransaction, Run: server(cmdDISCARD),
 			Group: "transactions", Since: "2.0.0", Cost: "O(N) in the number of queued commands", Sum: "Discards a transaction."},
-		{Name: "watch", Arity: -2, Flags: first | command.Immediate, Cats: command.CatTransaction, Keys: command.AllKeys(command.RO), Run: server(cmdWATCH),
+		{Name: "watch", Arity: -2, Flags: first | command.Immediate | command.HeaderOnly, Cats: command.CatTransaction, Keys: command.AllKeys(command.RO), Run: server(cmdWATCH),
 			Group: "transactions", Since: "2.2.0", Syntax: "key:key+", Cost: "O(1) per key", Sum: "Watches keys: the next transaction aborts if any of them changes."},
 		{Name: "unwatch", Arity: 1, Flags: first | command.Free, Cats: command.CatTransaction, Run: server(cmdUNWATCH),
 			Group: "transactions", Since: "2.2.0", Cost: "O(1)", Sum: "Unwatches all keys."},

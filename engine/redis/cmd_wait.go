@@ -83,7 +83,7 @@ func lateWAITAOF(c *command.Context) []byte {
 
 // unblockRow is CLIENT UNBLOCK's.
 func unblockRow() *command.Row {
-	return &command.Row{Name: "unblock", Arity: -3, Flags: command.NoScript | command.Loading | command.Stale | command.Free | command.Admin, Cats: command.CatConnection, Since: "5.0.0",
+	return &command.Row{Name: "unblock", Arity: -3, Flags: command.NoScript | command.Loading | command.Stale | command.Free | command.Admin | command.Managed, Cats: command.CatConnection, Since: "5.0.0",
 		Syntax: "client-id:int [timeout_error:<TIMEOUT | ERROR>]", Cost: "O(1)", Sum: "Unblocks a blocked connection.", Run: server(cmdCLIENTUNBLOCK)}
 }
 

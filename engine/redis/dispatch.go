@@ -343,7 +343,12 @@ func (c *client) perform(cmd *command.Row) error {
 	c.Dirty = 0
 	c.Tx.NoTouch = c.noTouch && cmd.Flags&command.Touches == 0
 	c.Tx.Overwriting = false
-	err := cmd.Run(&c.Context)
+	var err error
+	if c.e.store.Tiered() && usesData(cmd) {
+		err = c.runTiered(cmd, cmd.ValueAccess(c.Args), cmd.Run)
+	} else {
+		err = cmd.Run(&c.Context)
+	}
 	c.Tx.EndChanges()
 	c.DropPending()
 	if c.track != nil && cmd.Flags&command.ReadOnly != 0 && cmd.Cats&command.CatScripting == 0 { // a script's own commands have read, not the script

@@ -131,9 +131,6 @@ func newEngine(store *core.Store, settings *config.Settings, log hclog.Logger, f
 	if err := e.table.Types.Define(store); err != nil {
 		return nil, err
 	}
-	if store.Tiered() {
-		tierRows(e.table.All)
-	}
 	e.shared.Init(store, settings, log, e.table)
 	e.shared.Background = host{e}
 	e.scripts = newScripting(e)
