@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/engine/redis/backup"
+	"github.com/cachesrv/cachesrv/internal/client"
 )
 
 func TestBackupAddressAsURL(t *testing.T) {
@@ -32,7 +33,7 @@ func TestErrorsDoNotQuotePasswordsOfURLs(t *testing.T) {
 			}
 		}
 	}
-	if err := checkAddress("redis://u:secret@cache:1"); err == nil || strings.Contains(err.Error(), "secret") {
+	if err := client.CheckAddress("redis://u:secret@cache:1"); err == nil || strings.Contains(err.Error(), "secret") {
 		t.Errorf("cluster: %v", err)
 	}
 }

@@ -1,4 +1,4 @@
-// The subcommands cluster status, add and remove.
+// The subcommands cluster create, status, add, remove and rebalance.
 
 package main
 
@@ -6,14 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
-	"strings"
 	"text/tabwriter"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/internal/admin"
 )
 
 func clusterCommand() *cobra.Command {
@@ -44,56 +41,28 @@ func oneAddress(c *cobra.Command, args []string) error {
 	return fmt.Errorf("%s takes the address of one server, as host:port (see %s --help)", c.CommandPath(), c.CommandPath())
 }
 
-// clusterView is a cluster seen from one of its nodes.
-type clusterView struct {
-	*clusterFlags
-	out   io.Writer
-	link  *clusterLink
-	nodes []*clusterNode
-}
+func clusterCreate() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "create address...",
+		Short: "Create a cluster from empty servers",
+		Long: `Create a cluster from empty servers that run with --cluster-enabled=yes. The first servers become primaries and share the slots. With
+--replicas the others become their replicas, on different hosts where possible. A cluster survives the loss of a server if it has at
+least three primaries and each has a replica.
 
-func (f *clusterFlags) open(out io.Writer, address string) (*clusterView, error) {
-	l, err := f.dial(address)
-	if err != nil {
-		return nil, err
+If the command fails partway, run it again: it resumes or starts over. A server that has data is never flushed.`,
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return errors.New("cluster create takes the addresses of the servers, as host:port")
+			}
+			return nil
+		},
 	}
-	s := &clusterView{clusterFlags: f, out: out, link: l}
-	return s, s.refresh()
-}
-
-func (s *clusterView) say(format string, args ...any) { fmt.Fprintf(s.out, format+"\n", args...) }
-
-// refresh fetches the current topology.
-func (s *clusterView) refresh() (err error) {
-	s.nodes, err = s.link.nodes()
-	return err
-}
-
-// find returns a node by its address, a host name that reaches it, or a prefix of its ID.
-func (s *clusterView) find(name string) (*clusterNode, error) {
-	is := func(n *clusterNode) bool {
-		return n.address == name || n.name == name || len(name) >= 6 && strings.HasPrefix(n.id, name)
-	}
-	i := slices.IndexFunc(s.nodes, is)
-	if i < 0 && strings.Contains(name, ":") {
-		if id, err := s.at(name, "CLUSTER", "MYID"); err == nil {
-			i = slices.IndexFunc(s.nodes, func(n *clusterNode) bool { return n.id == id })
-		}
-	}
-	if i >= 0 {
-		return s.nodes[i], nil
-	}
-	return nil, fmt.Errorf("%s is not a node of this cluster: cachesrv cluster status lists the nodes", name)
-}
-
-// at sends one request to a node.
-func (s *clusterView) at(address string, words ...string) (any, error) {
-	l, err := s.dial(address)
-	if err != nil {
-		return nil, err
-	}
-	defer l.close()
-	return l.do(words...)
+	f := addClusterFlags(c, false)
+	replicas := c.Flags().Int("replicas", 0, "number of replicas per primary")
+	c.RunE = f.run(func(c *cobra.Command, a *admin.Admin, args []string) error {
+		return a.Create(c.Context(), admin.CreateOptions{Addresses: args, Replicas: *replicas})
+	})
+	return c
 }
 
 func clusterStatus() *cobra.Command {
@@ -103,94 +72,44 @@ func clusterStatus() *cobra.Command {
 		Args:  cobra.MaximumNArgs(1),
 	}
 	f := addClusterFlags(c, true)
-	f.patience = 2 * time.Second // status should report a slow node, not wait for it
-	c.RunE = func(c *cobra.Command, words []string) error {
-		s, err := f.openNamed(c.OutOrStdout(), words)
+	c.RunE = f.run(func(c *cobra.Command, a *admin.Admin, args []string) error {
+		status, err := a.Status(c.Context(), f.seed(args))
 		if err != nil {
 			return err
 		}
-		defer s.link.close()
-		return s.status()
-	}
+		return printStatus(c.OutOrStdout(), status)
+	})
 	return c
 }
 
-// count fetches the key count of every node.
-func (s *clusterView) count() {
-	_ = forAll(s.nodes, func(n *clusterNode) error {
-		if !n.down {
-			var has keyspace
-			has, n.silent = s.keyspaceAt(n.address)
-			n.keys = has.total()
-		}
-		return nil
-	})
-}
-
-func (s *clusterView) status() error {
-	s.count()
-	w := tabwriter.NewWriter(s.out, 0, 8, 2, ' ', 0)
+// printStatus returns exit status 1 if there are problems.
+func printStatus(out io.Writer, status admin.Status) error {
+	w := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
 	fmt.Fprintln(w, "SERVER\tROLE\tSLOTS\tKEYS\tID")
-	var wrong []string
-	served := 0
-	for _, p := range s.nodes {
-		if !p.primary {
-			continue
-		}
-		served += len(p.slots)
-		replicas := 0
-		s.row(w, p, "primary")
-		for _, r := range s.nodes {
-			if r.primaryID == p.id {
-				s.row(w, r, "  replica")
-				if !r.down {
-					replicas++
-				}
-			}
-		}
-		if len(p.slots) > 0 && replicas == 0 {
-			wrong = append(wrong, fmt.Sprintf("%s has no replica: if it fails, its slots are not served", p.address))
+	for _, shard := range status.Shards {
+		printNode(w, shard.Primary, "primary")
+		for _, r := range shard.Replicas {
+			printNode(w, r, "  replica")
 		}
 	}
-	for _, n := range s.nodes {
-		switch {
-		case n.down:
-			wrong = append(wrong, fmt.Sprintf("%s does not answer. If it will not come back: cachesrv cluster remove %s", n.address, n.address))
-		case n.silent != nil:
-			wrong = append(wrong, n.silent.Error())
-		}
-	}
-	if err := w.Flush(); err != nil {
+	if err := w.Flush(); err != nil || len(status.Problems) == 0 {
 		return err
 	}
-	switch info, err := s.link.text("CLUSTER", "INFO"); {
-	case err != nil:
-		return err
-	case !strings.Contains(info, "cluster_raft_leader:\r"):
-		if served < core.SlotCount {
-			wrong = append(wrong, fmt.Sprintf("%d of %d slots are unassigned: run cachesrv cluster rebalance to assign them", core.SlotCount-served, core.SlotCount))
-		}
-	default: // this node may not know the previous owners
-		wrong = append(wrong, "no quorum, so nothing can be decided: a majority of the Raft voters is unreachable. If they are permanently lost, send CLUSTER FAILOVER TAKEOVER to a surviving node")
+	fmt.Fprintln(out)
+	for _, p := range status.Problems {
+		fmt.Fprintln(out, p.Message)
 	}
-	if len(wrong) > 0 {
-		s.say("")
-		for _, line := range wrong {
-			s.say("%s", line)
-		}
-		return &exitStatus{status: 1}
-	}
-	return nil
+	return &exitStatus{status: 1}
 }
 
-func (s *clusterView) row(w io.Writer, n *clusterNode, role string) {
+func printNode(w io.Writer, n admin.NodeStatus, role string) {
 	keys := "-"
-	if n.down {
+	if n.Down {
 		role += ", down"
-	} else if n.silent == nil {
-		keys = fmt.Sprint(n.keys)
+	} else if n.Err == nil {
+		keys = fmt.Sprint(n.Keys)
 	}
-	fmt.Fprintf(w, "%s\t%s\t%d\t%s\t%s\n", n.address, role, len(n.slots), keys, n.id)
+	fmt.Fprintf(w, "%s\t%s\t%d\t%s\t%s\n", n.Address, role, len(n.Slots), keys, n.ID)
 }
 
 func clusterAdd() *cobra.Command {
@@ -203,63 +122,10 @@ to assign slots to a new primary.`,
 	}
 	f := addClusterFlags(c, true)
 	of := c.Flags().String("replica-of", "", "address of the primary to replicate")
-	c.RunE = func(c *cobra.Command, args []string) error {
-		s, err := f.open(c.OutOrStdout(), f.addr)
-		if err != nil {
-			return err
-		}
-		defer s.link.close()
-		return s.add(args[0], *of)
-	}
+	c.RunE = f.run(func(c *cobra.Command, a *admin.Admin, args []string) error {
+		return a.Add(c.Context(), admin.AddOptions{Seed: f.addr, Address: args[0], ReplicaOf: *of})
+	})
 	return c
-}
-
-func (s *clusterView) add(address, of string) error {
-	var primary *clusterNode
-	if of != "" {
-		var err error
-		if primary, err = s.find(of); err != nil {
-			return err
-		}
-		if !primary.primary {
-			return fmt.Errorf("%s is a replica itself", of)
-		}
-	}
-	l := &clusterMember{address: address}
-	if err := s.inspect(l); err != nil {
-		return err
-	}
-	// otherwise it has joined earlier and only lacks its role
-	comes := !slices.ContainsFunc(s.nodes, func(n *clusterNode) bool { return n.id == l.self.id })
-	if comes {
-		switch {
-		case len(l.known) > 1 || len(l.self.slots) > 0 && l.keys == 0: // a new node claims the slots of its keys
-			return fmt.Errorf("%s is in another cluster already. CLUSTER RESET, sent to it, takes it out", address)
-		case l.keys > 0:
-			return fmt.Errorf("%s has data, and only an empty server can become part of a cluster", address)
-		}
-		meet, err := s.meetCommand([]*clusterMember{l})
-		if err == nil {
-			err = s.retry(address, meet...)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	switch {
-	case primary != nil:
-	case comes || l.self.primary && len(l.self.slots) == 0:
-		s.say("%s is part of the cluster. cachesrv cluster rebalance gives it slots", address)
-		return nil
-	default:
-		s.say("%s is part of the cluster already", address)
-		return nil
-	}
-	if err := s.retry(address, "CLUSTER", "REPLICATE", primary.id); err != nil {
-		return err
-	}
-	s.say("%s is a replica of %s", address, primary.address)
-	return nil
 }
 
 func clusterRemove() *cobra.Command {
@@ -269,95 +135,26 @@ func clusterRemove() *cobra.Command {
 		Args:  oneAddress,
 	}
 	f := addClusterFlags(c, true)
-	c.RunE = func(c *cobra.Command, args []string) error {
-		s, err := f.open(c.OutOrStdout(), f.addr)
-		if err != nil {
-			return err
-		}
-		defer s.link.close()
-		return s.remove(args[0])
-	}
+	c.RunE = f.run(func(c *cobra.Command, a *admin.Admin, args []string) error {
+		_, err := a.Remove(c.Context(), admin.RemoveOptions{Seed: f.addr, Address: args[0]})
+		return err
+	})
 	return c
 }
 
-func (s *clusterView) remove(name string) error {
-	n, err := s.find(name)
-	if err != nil {
+func clusterRebalance() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "rebalance [address]",
+		Short: "Spread slots evenly across primaries",
+		Long: `Migrate slots and their keys until they are spread evenly across the primaries. The cluster keeps serving, and clients are redirected.
+Unassigned slots, such as those of a lost server that was removed, are assigned too.`,
+		Args: cobra.MaximumNArgs(1),
+	}
+	f := addClusterFlags(c, true)
+	without := c.Flags().StringSlice("without", nil, "addresses of primaries to drain of all slots before removal")
+	c.RunE = f.run(func(c *cobra.Command, a *admin.Admin, args []string) error {
+		_, err := a.Rebalance(c.Context(), admin.RebalanceOptions{Seed: f.seed(args), Without: *without})
 		return err
-	}
-	if len(n.slots) > 0 && !n.down {
-		if err := s.shift(balance(s.nodes, n.id)); err != nil {
-			return err
-		}
-	}
-	for _, r := range s.nodes { // its replicas move to the primary with the fewest
-		if r.primaryID != n.id || r.down {
-			continue
-		}
-		if to := s.fewestReplicas(n.id); to != nil {
-			if err := s.retry(r.address, "CLUSTER", "REPLICATE", to.id); err != nil {
-				return err
-			}
-			r.primaryID = to.id
-			s.say("%s is a replica of %s now", r.address, to.address)
-		}
-	}
-	if !n.down {
-		if err := s.reset(n.address, len(n.slots) > 0); err != nil {
-			return err
-		}
-	}
-	if err := s.forget(n); err != nil && len(s.nodes) > 1 { // it may have left without the other nodes noticing
-		return err
-	}
-	s.say("%s has been removed from the cluster", n.address)
-	if n.down && len(n.slots) > 0 {
-		s.say("Its %d slots are now unassigned: run cachesrv cluster rebalance to assign them, without data", len(n.slots))
-	}
-	return nil
-}
-
-// reset takes a node out of the cluster. One whose slots have just migrated may learn of that later than the node that
-// reported it, and refuses until then, because it still has their keys.
-func (s *clusterView) reset(address string, migrated bool) error {
-	texts := transientErrors
-	if migrated {
-		texts = slices.Concat(texts, []string{"containing keys"})
-	}
-	return s.retryOn(texts, address, "CLUSTER", "RESET")
-}
-
-// forget removes a node that is down. It tries each node in turn, because the lost node's replicas refuse. The seed
-// node comes first, since others may be unresponsive without being marked as down yet.
-func (s *clusterView) forget(n *clusterNode) error {
-	if _, err := s.link.do("CLUSTER", "FORGET", n.id); err == nil {
-		return nil
-	}
-	last := errors.New("no other server answers")
-	for _, o := range s.nodes {
-		if o.id != n.id && !o.down {
-			if _, last = s.at(o.address, "CLUSTER", "FORGET", n.id); last == nil {
-				return nil
-			}
-		}
-	}
-	return last
-}
-
-// fewestReplicas finds the primary with the fewest replicas, other than except.
-func (s *clusterView) fewestReplicas(except string) (best *clusterNode) {
-	replicas := func(n *clusterNode) (count int) {
-		for _, r := range s.nodes {
-			if r.primaryID == n.id {
-				count++
-			}
-		}
-		return count
-	}
-	for _, n := range s.nodes {
-		if n.primary && n.id != except && !n.down && (best == nil || replicas(n) < replicas(best)) {
-			best = n
-		}
-	}
-	return best
+	})
+	return c
 }

@@ -17,8 +17,16 @@ var mayImport = map[string][]string{
 	"engine":           {"core", "config"},
 	"engine/redis":     {"engine", "core", "config"},
 	"engine/memcached": {"engine", "core", "config"},
-	"service":          {"engine", "engine/redis", "engine/memcached", "core", "config"},
+	"service":          {"engine", "engine/redis", "engine/memcached", "core", "config", "internal/admin", "internal/client", "internal/datacopy"},
+
+	// What the command line, the service and other controllers share. Only datacopy links an engine.
+	"internal/client":   {"config", "core", "engine/changelog", "engine/redis/resp"},
+	"internal/admin":    {"internal/client", "core", "engine"},
+	"internal/datacopy": {"internal/client", "engine", "engine/redis", "core", "config"},
 }
+
+// commandLineOnly are the packages that those under internal/ must not import.
+var commandLineOnly = []string{"github.com/spf13/cobra", "github.com/spf13/pflag", "os/exec", "os/signal", "text/tabwriter", "log"}
 
 // partOf gives the longest part that holds a package, "" for none.
 func partOf(pkg string) string {
@@ -41,6 +49,9 @@ func TestImportsRunOneWay(t *testing.T) {
 		name, imports, _ := strings.Cut(line, ": ")
 		from := partOf(strings.TrimPrefix(name, module+"/"))
 		if from == "" {
+			if strings.HasPrefix(name, module+"/internal/") {
+				t.Errorf("%s is missing from mayImport", name)
+			}
 			continue
 		}
 		seen[from] = true
@@ -48,6 +59,9 @@ func TestImportsRunOneWay(t *testing.T) {
 			path, test := strings.CutPrefix(path, "test:")
 			inside, ours := strings.CutPrefix(path, module+"/")
 			if !ours {
+				if strings.HasPrefix(from, "internal/") && !test && contains(commandLineOnly, path) {
+					t.Errorf("%s imports %s, which belongs to the command line", name, path)
+				}
 				continue
 			}
 			to := partOf(inside)
