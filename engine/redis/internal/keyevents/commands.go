@@ -22,7 +22,7 @@ import (
 // Subcommands returns the rows that belong to CACHESRV.
 func Subcommands() []*command.Row {
 	return []*command.Row{
-		{Name: "events", Arity: -3, Flags: command.Write | command.NoScript | command.Callable, Cats: command.CatKeyspace | command.CatDangerous, Run: cmdEVENTS,
+		{Name: "events", Arity: -3, Flags: command.Write | command.NoScript | command.Callable, Runs: command.Coordinator, Cats: command.CatKeyspace | command.CatDangerous, Run: cmdEVENTS,
 			Since: "7.2.0", Cost: "O(N), N being the number of rules", Sum: "Sets, deletes or lists the rules that append key events to streams.",
 			Syntax: `action:<SET | DEL | LIST> [stream] ["PREFIX" prefix] ["ON" event...] [WITHVALUE] ["MAXLEN" length:int]`},
 		{Name: "event-added", Arity: -12, Flags: command.Write | command.System, Keys: command.KeyAt(2, command.RW|command.Deletes), Run: cmdEVENTADDED,
