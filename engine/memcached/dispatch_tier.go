@@ -7,6 +7,7 @@ import (
 	"errors"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/internal/suspension"
 	"github.com/cachesrv/cachesrv/engine/internal/tierwait"
 )
 
@@ -144,6 +145,7 @@ func (x *call) suspendForTier(rest []byte) {
 		x.prefetchLines(rest, x.prefetchKeys(x.laterKeys, 0, 0))
 	}
 	x.suspended = true
+	x.s.suspend(suspension.Tier)
 	x.s.tier.Suspend(x.e.store, x.s.c.Await())
 }
 

@@ -84,7 +84,7 @@ func (c *client) mustAwaitTier(cmd *command.Row, cold bool) bool {
 
 // selected returns the database that a client of db is in after a request.
 func (c *client) selected(cmd *command.Row, args [][]byte, db int) int {
-	if cmd.Name == "select" {
+	if cmd.Flags&command.Selects != 0 {
 		if to, err := c.DbIndex(args[1], command.ErrNotInt); err == nil {
 			return to
 		}
@@ -147,7 +147,7 @@ func (c *client) throttle(cmd *command.Row, need int) error {
 		}
 	default:
 		c.tier.Throttle(need)
-		c.parked, c.route.Asked = true, false
+		return c.awaitStore()
 	}
 	return nil
 }
