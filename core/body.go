@@ -33,7 +33,7 @@ type Structure struct {
 }
 
 // builtIn has a row for each built-in type whose items can own blocks. DefineType adds others to a store's copy.
-var builtIn = [MaxTypes]Structure{
+var builtIn = [TypeLimit]Structure{
 	List:      StructureOf(deque.Open),
 	Set:       StructureOf(func(a *arena.Arena, root []byte) dict.Dict { return dict.Open(a, root, dict.Set) }),
 	SortedSet: StructureOf(sorted.Open),
@@ -112,7 +112,7 @@ func (t *Tx) become(db int, k Key, value []byte, enc Enc, owns bool) error {
 	t.beforeChange(db, k, it, Edited)
 	v := it.value()
 	v.Bytes, v.Enc, v.Owns = value, enc, owns
-	return t.replace(db, &p, it, k, &v, shapeOf(len(k.Name), &v, len(value)))
+	return t.replace(db, &p, it, k, &v, shapeOf(len(k.Name), &v, len(value)).padded())
 }
 
 const (

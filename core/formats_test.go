@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -49,6 +50,43 @@ func TestReleasedMemoryFilesOpen(t *testing.T) {
 				t.Errorf("%d keys, of which %d expired; want 120 and 60", before, expired)
 			}
 		})
+	}
+}
+
+// The server of format 5 got "large", 100,000 times x with an expiry in 2100, and the Bloom filter "filter" (type 7).
+func TestLargeValuesOfFormat5GetTheirGap(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "memory")
+	for _, suffix := range []string{"", metaSuffix} {
+		gunzip(t, filepath.Join("testdata", "format5"+suffix+".gz"), file+suffix)
+	}
+	want := strings.Repeat("x", 100_000)
+	for range 3 {
+		s := openStore(t, Options{File: file, Identity: "engine redis", Databases: 16, NoActiveSweep: true})
+		if warm := s.Warm(); !warm.Restored {
+			t.Fatalf("not restored: %v", warm.Why)
+		}
+		if err := s.CheckTypes(); err == nil || !strings.Contains(err.Error(), "type number 7,") {
+			t.Errorf("the defined types are not known: %v", err)
+		}
+		tx, k, filter := s.NewTx(), s.Key([]byte("large")), s.Key([]byte("filter"))
+		tx.Enter()
+		tx.Lock([]Key{k, filter})
+		if it := tx.Find(0, k); string(it.Value()) != want || it.ExpireAt() != 4_102_444_800_000 || tx.Find(0, filter).Type() != 7 {
+			t.Fatalf("%d of %d bytes, expiry %d", len(it.Value()), len(want), it.ExpireAt())
+		}
+		more := strings.Repeat("y", 5000)
+		b, err := tx.Resize(0, k, len(want)+len(more), EncRaw)
+		if err != nil || !tx.Find(0, k).hasGap() {
+			t.Fatalf("the item has no gap: %v", err)
+		}
+		copy(b[len(want):], more)
+		want += more
+		tx.Unlock()
+		tx.Leave()
+		audit(t, s)
+		if err := s.Keep(nil); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 

@@ -11,15 +11,16 @@ import (
 
 // The block of an item, little endian:
 //
-//	0  type (4 bits), encoding (2 bits)
+//	0  low bits of the type (4), encoding (2 bits), high bits of the type (2; zero for types below 16)
 //	1  flags: which of the optional fields there are
 //	2  access field of the eviction policy (24 bits)
 //	5  length of the key   (0 in a long item)
-//	6  length of the value (16 bits, 0 in a long item)
+//	6  length of the value (16 bits); in a long item, that of the gap
 //	8  long item only: length of the key, length of the value (32 bits each)
 //	   optional: expiry in Unix ms (64 bits)
 //	   optional: version (64 bits)
 //	   optional: caller's flags (32 bits)
+//	   large value only: the gap, see large.go
 //	   key, value
 //
 // A small string costs 8 bytes over its key and value, and what its class rounds.
@@ -48,12 +49,14 @@ type Item struct {
 func (it Item) Ok() bool { return it.b != nil }
 
 // Type and Enc are what Put and Resize were given.
-func (it Item) Type() Type { return Type(it.b[0] & 15) }
+func (it Item) Type() Type { return Type(it.b[0]&15 | it.b[0]>>6<<4) }
 func (it Item) Enc() Enc   { return Enc(it.b[0] >> 4 & 3) }
 
 // SetType changes the type in place, under the shard's lock. It is for callers to whom all values are of one kind and who keep four marks
 // in the bits; a snapshot may see a mark that was set after it began.
-func (it Item) SetType(t Type) { it.b[0] = it.b[0]&^15 | byte(t)&15 }
+func (it Item) SetType(t Type) { it.b[0] = typeByte(t, it.Enc()) }
+
+func typeByte(t Type, enc Enc) byte { return byte(t)&15 | byte(enc)&3<<4 | byte(t)>>4<<6 }
 
 // Name is the key, Value the value; both alias the store and must not be written to. Value panics for a Cold item.
 func (it Item) Name() []byte  { o, k := it.nameAt(); return it.b[o : o+k : o+k] }
@@ -80,8 +83,7 @@ func (it Item) Flags() uint32 {
 	if it.b[1]&hasFlags == 0 {
 		return 0
 	}
-	o, _ := it.nameAt()
-	return binary.LittleEndian.Uint32(it.b[o-4:])
+	return binary.LittleEndian.Uint32(it.b[headBytes+int(optBytes[it.b[1]&15])-4:])
 }
 
 // Access is the 24-bit field of the eviction policy.
@@ -95,8 +97,8 @@ func (it Item) setAccess(a uint32) { it.b[2], it.b[3], it.b[4] = byte(a), byte(a
 func (it Item) Owns() bool  { return it.b[1]&ownsBlocks != 0 }
 func (it Item) Timed() bool { return it.b[1]&hasParts != 0 }
 
-// Size is the bytes of the item's block, rounding included; neither its table slot nor what it owns.
-func (it Item) Size() int { return arena.SizeOf(cap(it.b)) }
+// Size is the bytes of the item's block, rounding and spare capacity included; neither its table slot nor what it owns.
+func (it Item) Size() int { return arena.SizeOf(cap(it.b)) + it.spare() }
 
 // SlotBytes is an item's share of the hash table: a 64-byte bucket of eight slots, about two thirds full.
 const SlotBytes = 13
@@ -132,12 +134,13 @@ func (it Item) nameAt() (at, n int) {
 	if it.b[1]&isLong == 0 {
 		return at, int(it.b[5])
 	}
-	return at, int(binary.LittleEndian.Uint32(it.b[headBytes:]))
+	return at + int(binary.LittleEndian.Uint16(it.b[6:])), int(binary.LittleEndian.Uint32(it.b[headBytes:]))
 }
 
 // shape is how long the parts of an item are: what its block's layout follows from.
 type shape struct {
 	flags byte
+	room  room
 	name  int
 	value int
 }
@@ -166,20 +169,20 @@ func shapeOf(name int, v *Value, value int) shape {
 }
 
 // ItemBytes is what an item takes of the memory: a name of so many bytes and v.
-func ItemBytes(name int, v *Value) int { return shapeOf(name, v, len(v.Bytes)).bytes() }
+func ItemBytes(name int, v *Value) int { return shapeOf(name, v, len(v.Bytes)).padded().bytes() }
 
-func (sh shape) nameAt() int  { return headBytes + int(optBytes[sh.flags&15]) }
+func (sh shape) nameAt() int  { return headBytes + int(optBytes[sh.flags&15]) + int(sh.room.gap) }
 func (sh shape) valueAt() int { return sh.nameAt() + sh.name }
 func (sh shape) bytes() int   { return sh.valueAt() + sh.value }
 
 // writeHead writes everything but the key, the value and the access field.
 func (sh shape) writeHead(b []byte, v *Value) {
-	b[0] = byte(v.Type)&15 | byte(v.Enc)&3<<4
+	b[0] = typeByte(v.Type, v.Enc)
 	b[1] = sh.flags
 	b[5], b[6], b[7] = byte(sh.name), byte(sh.value), byte(sh.value>>8)
 	at := headBytes
 	if sh.flags&isLong != 0 {
-		b[5], b[6], b[7] = 0, 0, 0
+		sh.room.write(b)
 		binary.LittleEndian.PutUint32(b[at:], uint32(sh.name))
 		binary.LittleEndian.PutUint32(b[at+4:], uint32(sh.value))
 		at += 8
@@ -221,7 +224,7 @@ func (s *Store) item(r arena.Ref) Item {
 		n += int(h>>40&0xff) + int(h>>48)
 	} else {
 		w := binary.LittleEndian.Uint64(s.mem.Bytes(r, 16)[8:])
-		n += int(uint32(w)) + int(w>>32)
+		n += int(h>>48) + int(uint32(w)) + int(w>>32)
 	}
 	return Item{b: s.mem.Bytes(r, n), ref: r}
 }

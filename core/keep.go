@@ -32,12 +32,14 @@ const (
 
 	// keptFormat is the version of everything in both files that layout figures do not show: items, tables, wheels, the structures of
 	// big values, the words of the ledger. Whoever changes one of them raises it. What is of an older one down to oldestKept can still be read.
-	keptFormat = 5
+	keptFormat = 6
 	oldestKept = 2 // its tables have fewer lengths
 
-	// The format word also has a bit for each defined type that was stored, from this bit on. A version that predates
-	// such types takes the word for a newer format and does not use the file.
-	typesShift = 32
+	// The ledger has a bit for each defined type that was stored: in a word of its own from this format on, and before it
+	// in the format word, from bit typesShift on. The items of those formats are valid as they are: they have no gap,
+	// and no high bits in their types.
+	typesWordFormat = 6
+	typesShift      = 32
 
 	markLen   = 16 // drawn at every end, in page 0 and in the ledger: they belong together
 	maxMemo   = 256 << 20
@@ -163,7 +165,8 @@ func (s *Store) settle() {
 
 func (s *Store) saveHead(w *ledger.Writer, mark []byte) {
 	w.Section(keptName)
-	w.Uint(keptFormat | uint64(s.types.used.Load())<<typesShift)
+	w.Uint(keptFormat)
+	w.Uint(s.types.used.Load())
 	w.Bytes([]byte(s.file.id))
 	w.Bytes(mark)
 	w.Uint(uint64(len(s.shards)))

@@ -26,6 +26,21 @@ type SizeObserver interface {
 	Resized(db int, k Key, bytes int64)
 }
 
+// LimitObserver is a SizeObserver that limits the memory of some keys. The store gives a growing value less spare
+// capacity as it comes near its limit.
+type LimitObserver interface {
+	SizeObserver
+
+	// LimitOf returns the limit that applies to a key, under the rules of AfterChange.
+	LimitOf(name []byte) Limit
+}
+
+// Limit is a memory limit in bytes and its use. The zero Limit is none.
+type Limit struct {
+	Max, Used int64
+	Evicts    bool // exceeding it evicts keys instead of refusing writes
+}
+
 // observerList is the store's observers. It is immutable, and replaced while the store is held exclusively, or by
 // JoinObserver.
 type observerList struct {

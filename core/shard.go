@@ -221,8 +221,9 @@ func (s *Store) freeAll(ks *keyspace, pause func() bool) {
 			if it.Cold() {
 				s.tier.log.Release(it.addr())
 			}
+			size := it.Size()
 			s.mem.Free(it.ref, len(it.b))
-			s.sizes.dying.Add(-int64(it.Size()))
+			s.sizes.dying.Add(-int64(size))
 		}
 		if i%16 == 15 && !pause() {
 			return

@@ -29,6 +29,7 @@ type world struct {
 	now   atomic.Int64
 	model []map[string]entry
 	r     *rand.Rand
+	large bool // few keys, whose values are about as long as largeValue or longer
 }
 
 func openStore(t testing.TB, o Options) *Store {
@@ -84,10 +85,16 @@ func (w *world) randomValue() []byte {
 	case 1, 2:
 		n = w.r.IntN(3_000)
 	}
+	if w.large {
+		n += largeValue - 10
+	}
 	return bytes.Repeat([]byte{byte(w.r.Uint32()), byte(w.r.Uint32()), byte(w.r.Uint32())}, n/3+1)[:n]
 }
 
 func (w *world) randomName() string {
+	if w.large {
+		return fmt.Sprintf("%0*d", []int{1, 14, 230, 262, 700}[w.r.IntN(5)], w.r.IntN(2))
+	}
 	if w.s.Slotted() && w.r.IntN(2) == 0 {
 		return fmt.Sprintf("{tag%d}%d", w.r.IntN(2), w.r.IntN(400))
 	}
@@ -205,6 +212,9 @@ func (w *world) step() {
 func (w *world) resize(db int, name string, k Key) {
 	e, ok := w.get(db, name)
 	n := w.r.IntN(len(e.value)*2 + 40)
+	if w.large && w.r.IntN(8) > 0 {
+		n = max(len(e.value)-2000+w.r.IntN(12_000), 0)
+	}
 	w.with(func() {
 		b, err := w.tx.Resize(db, k, n, EncRaw)
 		if ok != (err == nil) || !ok && err != ErrNotFound {

@@ -2,7 +2,7 @@
 
 package core
 
-// Type is the data type of an item, or what else the caller keeps in four bits. The store looks at it only where an item owns blocks.
+// Type is the data type of an item, or what else the caller keeps in six bits. The store looks at it only where an item owns blocks.
 // String is the zero value.
 type Type uint8
 

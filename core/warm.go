@@ -185,8 +185,12 @@ var errNew = errors.New("there was no memory file")
 func (m *memoryFile) load(r *ledger.Reader, o Options, size int64) (*Store, error) {
 	r.Section(keptName)
 	word := r.Uint(math.MaxUint64)
-	if format := word % (1 << typesShift); r.Err() != nil || format < oldestKept || format > keptFormat {
+	format, types := word%(1<<typesShift), word>>typesShift
+	if r.Err() != nil || format < oldestKept || format > keptFormat {
 		return nil, errors.Join(ErrFormat, r.Err())
+	}
+	if format >= typesWordFormat {
+		types = r.Uint(math.MaxUint64)
 	}
 	id, mark := r.Bytes(4096), r.Bytes(markLen)
 	shards, databases := r.Uint(1<<16), r.Uint(1<<20)
@@ -219,7 +223,7 @@ func (m *memoryFile) load(r *ledger.Reader, o Options, size int64) (*Store, erro
 	s, err := assemble(o, mem)
 	if err == nil {
 		s.version.Store(version)
-		s.types.used.Store(uint32(word >> typesShift))
+		s.types.used.Store(types)
 		s.sweeper.base = base
 		m.warm.Saved = time.UnixMilli(saved)
 		err = s.load(r, m, int(databases))

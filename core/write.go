@@ -29,7 +29,7 @@ func (t *Tx) place(db int, k Key, v *Value, replace bool) error {
 	}
 	var p table.Probe
 	it := t.findAt(db, k, &p)
-	sh := shapeOf(len(k.Name), v, len(v.Bytes))
+	sh := shapeOf(len(k.Name), v, len(v.Bytes)).padded()
 	if it.Ok() && !replace {
 		return ErrExists
 	}
@@ -105,11 +105,11 @@ func (t *Tx) replace(db int, p *table.Probe, it Item, k Key, v *Value, sh shape)
 }
 
 // rewrite gives an item new content: in its block when the class stays the same, else in another. v.Bytes may alias the
-// item; where it is shorter than sh.value, zeroes follow. It returns the value's bytes for writing.
+// item; where it is shorter than sh.value, zeroes follow. A shape with spare capacity is that of the item's block. It returns the value's bytes for writing.
 func (t *Tx) rewrite(db int, p *table.Probe, it Item, k Key, v *Value, sh shape) ([]byte, error) {
 	s, old, n := t.s, len(it.b), sh.bytes()
 	access, expiry, at := s.evictor.current().overwritten(k.Hash, it.Access(), n, v.ExpireAt), it.ExpireAt(), sh.valueAt()
-	ref, fits := it.ref, arena.SizeOf(old) == arena.SizeOf(n)
+	ref, fits := it.ref, arena.SizeOf(old)+it.spare() == arena.SizeOf(n)+int(sh.room.spare)
 	counts := !fits || (it.b[1]|sh.flags)&(ownsBlocks|hasParts) != 0
 	var ks *keyspace // in cluster mode it is seldom in the cache, so it is only looked at where it has something to learn
 	if counts || s.walk != nil || expiry != v.ExpireAt {
@@ -171,7 +171,7 @@ func (t *Tx) expiryChanged(ks *keyspace, hash uint64, old, at int64) {
 
 // Resize makes the value of an item n bytes long: its content, expiry, flags and version stay, zeroes follow when it grows.
 // It returns the value's bytes for writing (see Patch where the length stays). ErrNotFound,
-// ErrTooLarge, ErrNoMemory: nothing has changed.
+// ErrTooLarge, ErrNoMemory: nothing has changed. Growing a large value in small steps costs amortized constant time.
 func (t *Tx) Resize(db int, k Key, n int, enc Enc) ([]byte, error) {
 	if n > MaxValue {
 		return nil, ErrTooLarge
@@ -184,10 +184,17 @@ func (t *Tx) Resize(db int, k Key, n int, enc Enc) ([]byte, error) {
 	t.beforeChange(db, k, it, Edited)
 	v := it.value()
 	v.Enc = enc
+	sh := shapeOf(len(k.Name), &v, n)
+	if n >= largeValue {
+		if it, sh = t.resizeLarge(db, &p, it, k, sh); !it.Ok() {
+			return nil, ErrNoMemory
+		}
+		v.Bytes = it.Value()
+	}
 	if len(v.Bytes) > n {
 		v.Bytes = v.Bytes[:n]
 	}
-	return t.rewrite(db, &p, it, k, &v, shapeOf(len(k.Name), &v, n))
+	return t.rewrite(db, &p, it, k, &v, sh)
 }
 
 // SetExpire changes when an item is gone (0: never); false if it is not there.
@@ -237,6 +244,7 @@ func (t *Tx) SetCAS(db int, k Key, cas uint64) bool {
 func (t *Tx) reshape(db int, p *table.Probe, it Item, k Key, v *Value) bool {
 	access, sh := it.Access(), shapeOf(len(k.Name), v, len(v.Bytes))
 	sh.flags |= it.b[1] & isCold
+	sh, _ = it.inPlace(sh)
 	_, err := t.rewrite(db, p, it, k, v, sh)
 	if err == nil {
 		t.s.item(p.Ref()).setAccess(access)
@@ -266,7 +274,11 @@ func (t *Tx) Move(db int, k Key, toDB int, to Key) (bool, error) {
 	if !it.Ok() {
 		return false, nil
 	}
-	if err := t.put(toDB, to, it.value(), it.Access()); err != nil {
+	v := it.value()
+	if sh, ok := it.inPlace(shapeOf(len(to.Name), &v, len(v.Bytes))); ok && !v.Owns && !v.Timed {
+		return true, t.moveLarge(db, k, toDB, to, v, sh)
+	}
+	if err := t.put(toDB, to, v, it.Access()); err != nil {
 		return true, err
 	}
 	ks, p, it := t.find(db, k)

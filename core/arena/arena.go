@@ -150,8 +150,8 @@ func (a *Arena) Free(r Ref, n int) {
 	cs.mu.Unlock()
 }
 
-// Resized tells that the owner of a block now uses n of its bytes, not old; SizeOf of both must be equal. It costs nothing
-// outside of debug builds.
+// Resized tells that the owner of a block now uses n of its bytes, not old; SizeOf of both must be equal, unless the block is
+// a span of its own, which keeps its pages. It costs nothing outside of debug builds.
 func (a *Arena) Resized(r Ref, old, n int) { a.debugResized(r, old, n) }
 
 // Bytes is the first n bytes of a block.
@@ -221,9 +221,13 @@ type largeTally struct{ blocks, pages atomic.Int64 }
 // countLarge counts a block that comes (1) or goes (-1).
 func (a *Arena) countLarge(sp *span, n int64) {
 	a.stripes[sp.stripe].used.Add(n * int64(sp.pages) << pageBits)
-	t := &a.large[sp.kind][bits.Len(uint(sp.pages-1))-(15-pageBits)-1]
+	a.tallyLarge(sp.kind, sp.pages, n)
+}
+
+func (a *Arena) tallyLarge(kind Kind, pages uint32, n int64) {
+	t := &a.large[kind][bits.Len(uint(pages-1))-(15-pageBits)-1]
 	t.blocks.Add(n)
-	t.pages.Add(n * int64(sp.pages))
+	t.pages.Add(n * int64(pages))
 }
 
 // Large gives the blocks of a kind that are too long for a class, in ascending size.

@@ -119,7 +119,11 @@ func (a *Arena) checkGuard(r Ref, n int) {
 func (a *Arena) debugResized(r Ref, old, n int) {
 	a.debug.mu.Lock()
 	defer a.debug.mu.Unlock()
-	if have, ok := a.debug.live[r]; !ok || have != old || SizeOf(old) != SizeOf(n) {
+	fits := SizeOf(old) == SizeOf(n)
+	if sp := a.pages.span(a.pages.spanOf(r)); sp.class == classLarge {
+		fits = classMax < n && n <= int(sp.pages)<<pageBits
+	}
+	if have, ok := a.debug.live[r]; !ok || have != old || !fits {
 		panic(fmt.Sprintf("arena: block %#x resized from %d to %d, it has %d (live %v)", r, old, n, have, ok))
 	}
 	a.debug.live[r] = n

@@ -15,7 +15,7 @@ const (
 	batch      = 100  // items under one hold of a shard's lock: some 10 µs
 	keptLarge  = 128  // keys
 	nameKept   = 1024 // bytes of a key's name
-	typesKnown = 16   // what an item has room for
+	typesKnown = core.TypeLimit
 )
 
 // census is what one walk has found so far.

@@ -109,7 +109,7 @@ func conforms(t *testing.T, when string, got, want []string) {
 func (c conformance) coverage(t *testing.T) {
 	r := newRig(t, core.Options{})
 	f := c.fill(r)
-	var some, body, large [core.MaxTypes]bool
+	var some, body, large [core.TypeLimit]bool
 	f.eachItem(func(it core.Item) {
 		id := it.Type()
 		some[id], body[id], large[id] = true, body[id] || it.Owns(), large[id] || it.Bytes() >= snapshot.PiecesFrom

@@ -27,8 +27,9 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
-// A jar is a module value: flat text, or with JAR.CHAIN a chain of blocks. A rack is an array of one string.
-const jarID, rackID core.Type = 14, 15
+// A jar is a module value: flat text, or with JAR.CHAIN a chain of blocks. A rack is an array of one string. Both
+// numbers need the high bits of the item header; the low bits of a rack are those of a string.
+const jarID, rackID core.Type = core.TypeLimit - 1, 16
 
 var (
 	jarFlat    = rdb.ModuleType{Name: "jar-plain", Version: 3}
@@ -406,7 +407,7 @@ func TestAnEngineWithoutTheTypeRefusesItsData(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer store.Close()
-	if _, err := newEngine(store, r.set, hclog.NewNullLogger(), testFamilies(r.set)); err == nil || !strings.Contains(err.Error(), "type number 14") {
+	if _, err := newEngine(store, r.set, hclog.NewNullLogger(), testFamilies(r.set)); err == nil || !strings.Contains(err.Error(), "type number 63") {
 		t.Errorf("the memory file: %v", err)
 	}
 }
@@ -415,7 +416,7 @@ func TestConflictingTypesAreRefused(t *testing.T) {
 	for name, spoil := range map[string]func(*command.Type){
 		"same number":      func(typ *command.Type) { typ.ID = jarID },
 		"built-in number":  func(typ *command.Type) { typ.ID = core.List },
-		"number too large": func(typ *command.Type) { typ.ID = core.MaxTypes },
+		"number too large": func(typ *command.Type) { typ.ID = core.TypeLimit },
 		"same module":      func(typ *command.Type) { typ.Modules = []string{jarFlat.Name} },
 		"short module":     func(typ *command.Type) { typ.Modules = []string{"short"} },
 		"built-in kind":    func(typ *command.Type) { typ.Kinds = []rdb.Kind{rdb.KindHash} },

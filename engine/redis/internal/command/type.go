@@ -75,7 +75,7 @@ func (t *Type) builtIn() bool { return int(t.ID) < core.Types }
 // problem says why a descriptor cannot work, or "".
 func (t *Type) problem() string {
 	switch {
-	case t.ID >= core.MaxTypes:
+	case t.ID >= core.TypeLimit:
 		return "its number does not fit into an item header"
 	case t.Name == "" || t.Save == nil || t.ID != core.String && (t.Load == nil || t.Encodings[0] == ""):
 		return "it needs Name, Encodings, Save and Load"
@@ -93,7 +93,7 @@ func (t *Type) problem() string {
 
 // Types are the data types of an engine. They do not change once they are collected.
 type Types struct {
-	byID     [core.MaxTypes]*Type
+	byID     [core.TypeLimit]*Type
 	byStored [rdb.Module]*Type
 	byFormat map[format]*Type
 	store    *core.Store
