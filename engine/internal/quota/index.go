@@ -5,6 +5,7 @@ package quota
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -26,27 +27,48 @@ type index struct {
 	stripes     [stripes]stripe
 }
 
-// stripe is a hash table with linear probing, between 1/8 and 3/4 full.
+// stripe has a table for each database, so that a flush or a swap does not visit keys.
 type stripe struct {
-	mu      sync.Mutex // guards the rest
-	entries []entry    // a power of two, or none
+	mu     sync.Mutex // guards the rest
+	tables []table    // sorted by database; none is empty
+}
+
+// table is a hash table with linear probing, between 1/8 and 3/4 full.
+type table struct {
+	db      int
+	entries []entry // a power of two
 	used    int
+	units   int64 // of all entries
 }
 
 type entry struct {
 	hash  uint64
-	db    uint32
 	units uint32 // 0: the entry is free
 }
 
 func (x *index) stripeOf(hash uint64) *stripe { return &x.stripes[hash%stripes] }
 
-func (s *stripe) home(hash uint64) int { return int(hash/stripes) & (len(s.entries) - 1) }
+// find returns the position of a database's table, or where it belongs.
+func (s *stripe) find(db int) (at int, found bool) {
+	for end := len(s.tables); at < end; {
+		switch mid := (at + end) / 2; {
+		case s.tables[mid].db == db:
+			return mid, true
+		case s.tables[mid].db < db:
+			at = mid + 1
+		default:
+			end = mid
+		}
+	}
+	return at, false
+}
 
-// seek returns the position of a key, or the free one where it belongs. The stripe has a table.
-func (s *stripe) seek(db uint32, hash uint64) int {
-	for i := s.home(hash); ; i = (i + 1) & (len(s.entries) - 1) {
-		if e := &s.entries[i]; e.units == 0 || e.hash == hash && e.db == db {
+func (t *table) home(hash uint64) int { return int(hash/stripes) & (len(t.entries) - 1) }
+
+// seek returns the position of a key, or the free one where it belongs.
+func (t *table) seek(hash uint64) int {
+	for i := t.home(hash); ; i = (i + 1) & (len(t.entries) - 1) {
+		if e := &t.entries[i]; e.units == 0 || e.hash == hash {
 			return i
 		}
 	}
@@ -56,7 +78,8 @@ func (x *index) has(db int, hash uint64) bool {
 	s := x.stripeOf(hash)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.used > 0 && s.entries[s.seek(uint32(db), hash)].units != 0
+	at, found := s.find(db)
+	return found && s.tables[at].entries[s.tables[at].seek(hash)].units != 0
 }
 
 // set records the size of a key, 0 if it is gone, and reports whether it has grown.
@@ -65,95 +88,172 @@ func (x *index) set(db int, hash uint64, bytes int64) (grown bool) {
 	s := x.stripeOf(hash)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if units == 0 && s.used == 0 {
+	at, found := s.find(db)
+	if !found {
+		if units == 0 {
+			return false
+		}
+		s.tables = slices.Insert(s.tables, at, table{db: db})
+	}
+	t := &s.tables[at]
+	if 4*t.used >= 3*len(t.entries) {
+		x.resize(t, max(2*len(t.entries), minEntries))
+	}
+	i := t.seek(hash)
+	old := t.entries[i].units
+	switch {
+	case old == units:
 		return false
-	}
-	if 4*s.used >= 3*len(s.entries) {
-		x.resize(s, max(2*len(s.entries), minEntries))
-	}
-	i := s.seek(uint32(db), hash)
-	old := s.entries[i].units
-	if old == units {
+	case units == 0:
+		x.remove(t, i)
+		x.shrink(s, at)
 		return false
-	}
-	s.entries[i] = entry{hash, uint32(db), units}
-	x.bytes.Add((int64(units) - int64(old)) * unit)
-	if old == 0 {
-		s.used++
+	case old == 0:
+		t.used++
 		x.keys.Add(1)
-	} else if units == 0 {
-		s.used--
-		x.keys.Add(-1)
-		s.closeGap(i)
-		x.shrink(s)
 	}
+	t.entries[i] = entry{hash, units}
+	t.units += int64(units) - int64(old)
+	x.bytes.Add((int64(units) - int64(old)) * unit)
 	return units > old
 }
 
+// remove frees a position, into which a later entry may move.
+func (x *index) remove(t *table, i int) {
+	units := int64(t.entries[i].units)
+	t.used, t.units, t.entries[i] = t.used-1, t.units-units, entry{}
+	x.keys.Add(-1)
+	x.bytes.Add(-units * unit)
+	t.closeGap(i)
+}
+
 // closeGap moves entries back into a position that has been freed, so that seek still reaches them.
-func (s *stripe) closeGap(gap int) {
-	mask := len(s.entries) - 1
-	for i := (gap + 1) & mask; s.entries[i].units != 0; i = (i + 1) & mask {
-		if (i-s.home(s.entries[i].hash))&mask >= (i-gap)&mask {
-			s.entries[gap], s.entries[i], gap = s.entries[i], entry{}, i
+func (t *table) closeGap(gap int) {
+	mask := len(t.entries) - 1
+	for i := (gap + 1) & mask; t.entries[i].units != 0; i = (i + 1) & mask {
+		if (i-t.home(t.entries[i].hash))&mask >= (i-gap)&mask {
+			t.entries[gap], t.entries[i], gap = t.entries[i], entry{}, i
 		}
 	}
 }
 
-func (x *index) shrink(s *stripe) {
-	if len(s.entries) > minEntries && 8*s.used < len(s.entries) {
-		x.resize(s, len(s.entries)/2)
+// shrink follows the removal of entries from the table at a position.
+func (x *index) shrink(s *stripe, at int) {
+	t := &s.tables[at]
+	n := len(t.entries)
+	for n > minEntries && 8*t.used < n {
+		n /= 2
+	}
+	if t.used == 0 {
+		x.drop(s, at)
+	} else if n < len(t.entries) {
+		x.resize(t, n)
 	}
 }
 
-func (x *index) resize(s *stripe, n int) {
-	old := s.entries
-	s.entries = make([]entry, n)
+func (x *index) resize(t *table, n int) {
+	old := t.entries
+	t.entries = make([]entry, n)
 	for _, e := range old {
 		if e.units != 0 {
-			s.entries[s.seek(e.db, e.hash)] = e
+			t.entries[t.seek(e.hash)] = e
 		}
 	}
 	x.store.AddDerived(int64(n-len(old)) * entryBytes)
 }
 
-// rewrite passes every entry to keep, which may change its database, and drops those that it rejects.
-func (x *index) rewrite(keep func(*entry) bool) {
+// drop removes the table at a position.
+func (x *index) drop(s *stripe, at int) {
+	t := &s.tables[at]
+	x.keys.Add(-int64(t.used))
+	x.bytes.Add(-t.units * unit)
+	x.store.AddDerived(-int64(len(t.entries)) * entryBytes)
+	s.tables = slices.Delete(s.tables, at, at+1)
+}
+
+// eachStripe calls f with the stripe locked.
+func (x *index) eachStripe(f func(*stripe)) {
 	for i := range x.stripes {
 		s := &x.stripes[i]
 		s.mu.Lock()
-		for j := range s.entries {
-			if e := &s.entries[j]; e.units != 0 && !keep(e) {
-				x.keys.Add(-1)
-				x.bytes.Add(-int64(e.units) * unit)
-				s.used--
-				*e = entry{}
-			}
-		}
-		n := 0
-		for 4*s.used > 3*n {
-			n = max(2*n, minEntries)
-		}
-		x.resize(s, n)
+		f(s)
 		s.mu.Unlock()
 	}
 }
 
-func (x *index) clear() { x.rewrite(func(*entry) bool { return false }) }
+func (x *index) clear() {
+	x.eachStripe(func(s *stripe) {
+		for len(s.tables) > 0 {
+			x.drop(s, len(s.tables)-1)
+		}
+	})
+}
 
-// sample fills the capacity of out with random keys, as far as there are any. It takes a run of neighbors, because
-// single draws would favor the entries that follow a gap.
+// flush forgets the keys of a database, or those in some of its slots if slots is not nil.
+func (x *index) flush(db int, slots *core.Slots) {
+	x.eachStripe(func(s *stripe) {
+		at, found := s.find(db)
+		if !found {
+			return
+		}
+		if slots == nil {
+			x.drop(s, at)
+			return
+		}
+		t := &s.tables[at]
+		for i := range t.entries {
+			for e := &t.entries[i]; slots.Has(core.Key{Hash: e.hash}.Slot()) && e.units != 0; {
+				x.remove(t, i)
+			}
+		}
+		x.shrink(s, at)
+	})
+}
+
+// swap exchanges the keys of two databases.
+func (x *index) swap(a, b int) {
+	x.eachStripe(func(s *stripe) {
+		for i := range s.tables {
+			if t := &s.tables[i]; t.db == a || t.db == b {
+				t.db = a + b - t.db
+			}
+		}
+		slices.SortFunc(s.tables, func(t, u table) int { return t.db - u.db })
+	})
+}
+
+// sample fills the capacity of out with random keys, as far as there are any.
 func (x *index) sample(out []core.KeyHash) []core.KeyHash {
 	r := rand.Uint64()
 	for i := uint64(0); i < stripes && len(out) < cap(out); i++ {
 		s := x.stripeOf(r + i)
 		s.mu.Lock()
-		for j := 0; j < len(s.entries) && len(out) < cap(out); j++ {
-			if e := &s.entries[(s.home(r)+j)&(len(s.entries)-1)]; e.units != 0 {
-				out = append(out, core.KeyHash{DB: int(e.db), Hash: e.hash})
+		out = s.sample(out, r)
+		s.mu.Unlock()
+	}
+	return out
+}
+
+// sample takes from each table in proportion to its keys, rounded up or down by chance. It takes a run of neighbors,
+// because single draws would favor the entries that follow a gap.
+func (s *stripe) sample(out []core.KeyHash, r uint64) []core.KeyHash {
+	want, total := int64(cap(out)-len(out)), int64(0)
+	for i := range s.tables {
+		total += int64(s.tables[i].used)
+	}
+	if total == 0 {
+		return out
+	}
+	carry := rand.Int64N(total)
+	for i := range s.tables {
+		t := &s.tables[i]
+		carry += want * int64(t.used)
+		for j := 0; j < len(t.entries) && carry >= total; j++ {
+			if e := &t.entries[(t.home(r)+j)&(len(t.entries)-1)]; e.units != 0 {
+				out, carry = append(out, core.KeyHash{DB: t.db, Hash: e.hash}), carry-total
 			}
 		}
-		s.mu.Unlock()
+		carry %= total
 	}
 	return out
 }

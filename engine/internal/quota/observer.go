@@ -17,7 +17,7 @@ type observer struct{ m *Manager }
 
 var (
 	_ core.PrefixObserver = observer{}
-	_ core.SizeObserver   = observer{}
+	_ core.LimitObserver  = observer{}
 )
 
 func (observer) AcceptsColdItems()                   {}
@@ -55,31 +55,34 @@ func (m *Manager) track(q *Quota, db int, hash uint64, bytes int64) {
 	}
 }
 
+func (o observer) LimitOf(name []byte) core.Limit {
+	q := o.m.Find(name)
+	if q == nil {
+		return core.Limit{}
+	}
+	return core.Limit{Max: q.MaxMemory, Used: q.index.bytes.Load(), Evicts: !q.Reject}
+}
+
 func (o observer) Flushed(db int, slots *core.Slots) {
-	o.rewrite(func(e *entry) bool {
-		return int(e.db) != db || slots != nil && !slots.Has(core.Key{Hash: e.hash}.Slot())
-	})
+	for _, q := range o.m.List() {
+		q.index.flush(db, slots)
+	}
 }
 
 func (o observer) Swapped(a, b int) {
-	visible := o.m.store.Databases()
-	o.rewrite(func(e *entry) bool {
-		if int(e.db) == a || int(e.db) == b {
-			e.db = uint32(a + b - int(e.db))
+	staged := max(a, b) >= o.m.store.Databases()
+	for _, q := range o.m.List() {
+		if staged { // the staging database was not indexed
+			q.index.flush(min(a, b), nil)
+		} else {
+			q.index.swap(a, b)
 		}
-		return int(e.db) < visible
-	})
-	if max(a, b) >= visible {
+	}
+	if staged {
 		o.m.scanInBackground()
 		return
 	}
 	o.m.generation.Add(1) // a running scan may have passed the database into which keys have moved
-}
-
-func (o observer) rewrite(keep func(*entry) bool) {
-	for _, q := range o.m.List() {
-		q.index.rewrite(keep)
-	}
 }
 
 // cursor is the position of a scan. A cluster's store is scanned by slot, which includes the slots being imported.

@@ -128,3 +128,57 @@ func TestFloodEvictsOnlyItsOwnKeys(t *testing.T) {
 	}
 	r.compare("after the flood")
 }
+
+func TestFlushAndSwapLeaveOtherTablesAlone(t *testing.T) {
+	r := newRig(t, core.Options{Databases: 3})
+	r.define("a PREFIX a MAXMEMORY 1gb")
+	for i := range 3000 {
+		r.put(i%3, fmt.Sprint("a", i), i%100)
+	}
+	s := &r.List()[0].index.stripes[0]
+	entries := &s.tables[0].entries[0]
+	r.tx.Exclusive(func() {
+		r.tx.Flush(1, true)
+		r.tx.Swap(0, 2)
+	})
+	if r.compare("after a flush and a swap"); len(s.tables) != 2 || &s.tables[1].entries[0] != entries {
+		t.Error("the table of database 0 was rebuilt")
+	}
+}
+
+func TestSamplesFollowTheSizesOfDatabases(t *testing.T) {
+	r := newRig(t, core.Options{Databases: 2})
+	r.define("a PREFIX a MAXMEMORY 1gb")
+	for i := range 8000 {
+		r.put(min(i%20, 1), fmt.Sprint("a", i), 1)
+	}
+	var drawn [2]int
+	for range 2500 {
+		for _, k := range r.List()[0].index.sample(make([]core.KeyHash, 0, samples)) {
+			drawn[k.DB]++
+		}
+	}
+	if drawn[0]+drawn[1] != 20_000 || drawn[0] < 800 || drawn[0] > 1200 {
+		t.Errorf("drew %v, want about 1,000 and 19,000", drawn)
+	}
+}
+
+func TestSpareCapacityIsChargedAndStaysWithinTheQuota(t *testing.T) {
+	r := newRig(t, core.Options{})
+	r.define("a PREFIX a MAXMEMORY 2mb POLICY reject")
+	r.put(0, "a", 100_000)
+	k, q, spare := r.store.Key([]byte("a")), r.List()[0], int64(0)
+	for n := 100_000; n < 2_080_000; n += 4000 {
+		r.tx.Lock1(k)
+		_, err := r.tx.Resize(0, k, n, core.EncRaw)
+		r.tx.Unlock()
+		used := q.index.bytes.Load()
+		if spare = max(spare, used-int64(n)); err != nil || used > q.MaxMemory {
+			t.Fatalf("%d bytes use %d: %v", n, used, err)
+		}
+		r.compare("after growth")
+	}
+	if spare < 100_000 {
+		t.Errorf("at most %d spare bytes were charged", spare)
+	}
+}
