@@ -12,11 +12,11 @@ func expireCommands() []*command.Row {
 	const cond = " [condition:<NX | XX | GT | LT>]^7.0.0"
 	past := []command.Change{{Version: "7.0.0", What: "`NX`, `XX`, `GT` and `LT`."}}
 	set := func(name, since, syntax, sum string, run func(*command.Context) error) *command.Row {
-		return &command.Row{Name: name, Arity: -3, Flags: command.Write | command.Fast, Cats: command.CatKeyspace, Keys: command.OneKey(command.RW | command.Updates), Run: run,
+		return &command.Row{Name: name, Arity: -3, Flags: command.Write | command.Fast | command.HeaderOnly, Cats: command.CatKeyspace, Keys: command.OneKey(command.RW | command.Updates), Run: run,
 			Group: "generic", Since: since, Syntax: "key:key0 " + syntax + cond, Cost: "O(1)", Past: past, Sum: sum}
 	}
 	get := func(name, since, sum string, run func(*command.Context) error) *command.Row {
-		return &command.Row{Name: name, Arity: 2, Flags: command.ReadOnly | command.Fast, Cats: command.CatKeyspace, Keys: command.OneKey(command.RO | command.Reads), Run: run,
+		return &command.Row{Name: name, Arity: 2, Flags: command.ReadOnly | command.Fast | command.HeaderOnly, Cats: command.CatKeyspace, Keys: command.OneKey(command.RO | command.Reads), Run: run,
 			Group: "generic", Since: since, Syntax: "key:key0", Cost: "O(1)", Sum: sum}
 	}
 	ttl := get("ttl", "1.0.0", "Returns a key's TTL in seconds.", cmdTTL)
@@ -33,7 +33,7 @@ func expireCommands() []*command.Row {
 		ttl, pttl,
 		get("expiretime", "7.0.0", "Returns the Unix time at which a key expires.", cmdEXPIRETIME),
 		get("pexpiretime", "7.0.0", "Returns the Unix time in milliseconds at which a key expires.", cmdPEXPIRETIME),
-		{Name: "persist", Arity: 2, Flags: command.Write | command.Fast, Cats: command.CatKeyspace, Keys: command.OneKey(command.RW | command.Updates), Run: cmdPERSIST,
+		{Name: "persist", Arity: 2, Flags: command.Write | command.Fast | command.HeaderOnly, Cats: command.CatKeyspace, Keys: command.OneKey(command.RW | command.Updates), Run: cmdPERSIST,
 			Group: "generic", Since: "2.2.0", Syntax: "key:key0", Cost: "O(1)", Sum: "Removes a key's TTL."},
 	}
 }

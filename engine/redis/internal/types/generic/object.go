@@ -12,16 +12,16 @@ import (
 )
 
 func objectCommands() []*command.Row {
-	sub := func(name, since, sum string, run func(*command.Context) error) *command.Row {
-		return &command.Row{Name: name, Arity: 3, Flags: command.ReadOnly, Cats: command.CatKeyspace, Keys: command.KeyAt(2, command.RO), Run: run,
+	sub := func(name string, more command.Flags, since, sum string, run func(*command.Context) error) *command.Row {
+		return &command.Row{Name: name, Arity: 3, Flags: command.ReadOnly | more, Cats: command.CatKeyspace, Keys: command.KeyAt(2, command.RO), Run: run,
 			Tips: []string{"nondeterministic_output"}, Since: since, Syntax: "key:key0", Cost: "O(1)", Sum: sum}
 	}
 	return []*command.Row{
 		{Name: "object", Arity: -2, Group: "generic", Since: "2.2.3", Cost: "Depends on the subcommand.", Sum: "Commands that inspect how a value is stored.", Subs: []*command.Row{
-			sub("encoding", "2.2.3", "Returns the encoding of a value.", cmdOBJECTENCODING),
-			sub("freq", "4.0.0", "Returns a key's access frequency on a logarithmic scale.", cmdOBJECTFREQ),
-			sub("idletime", "2.2.3", "Returns a key's idle time in seconds.", cmdOBJECTIDLETIME),
-			sub("refcount", "2.2.3", "Returns the reference count of a value.", cmdOBJECTREFCOUNT),
+			sub("encoding", 0, "2.2.3", "Returns the encoding of a value.", cmdOBJECTENCODING),
+			sub("freq", command.HeaderOnly, "4.0.0", "Returns a key's access frequency on a logarithmic scale.", cmdOBJECTFREQ),
+			sub("idletime", command.HeaderOnly, "2.2.3", "Returns a key's idle time in seconds.", cmdOBJECTIDLETIME),
+			sub("refcount", 0, "2.2.3", "Returns the reference count of a value.", cmdOBJECTREFCOUNT),
 			{Name: "help", Arity: 2, Flags: command.Loading | command.Stale | command.Free, Cats: command.CatKeyspace, Since: "6.2.0", Cost: "O(1)", Sum: "Lists the subcommands.", Run: cmdOBJECTHELP},
 		}},
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 func increxRow() *command.Row {
-	return &command.Row{Name: "increx", Arity: -2, Flags: command.Write | command.DenyOOM | command.Fast, Cats: command.CatString, Keys: command.OneKey(command.RW | command.Reads | command.Updates), Run: cmdINCREX,
+	return &command.Row{Name: "increx", Arity: -2, Flags: command.Write | command.DenyOOM | command.Fast, Needs: command.FeatureNack, Cats: command.CatString, Keys: command.OneKey(command.RW | command.Reads | command.Updates), Run: cmdINCREX,
 		Group: "string", Since: "8.8.0", Cost: "O(1)", Sum: "Adds to a number within bounds, and sets its expiry; as in Redis.",
 		Syntax: `key:key0 [increment:<"BYFLOAT" float:double | "BYINT" integer:int>] [SATURATE] ["LBOUND" lowerbound] ["UBOUND" upperbound] ` +
 			"[expiration:<" + command.ExOptions + "PERSIST>] [ENX]"}

@@ -12,7 +12,7 @@ import (
 )
 
 func setRow() *command.Row {
-	return &command.Row{Name: "set", Arity: -3, Flags: command.Write | command.DenyOOM | command.Brief, Cats: command.CatString, Run: cmdSET,
+	return &command.Row{Name: "set", Arity: -3, Flags: command.Write | command.DenyOOM | command.Brief, Values: setValues, Cats: command.CatString, Run: cmdSET,
 		Keys: []command.KeySpec{{Notes: "reads only with `GET`", Access: command.RW | command.Reads | command.Updates | command.Variable, First: 1, Step: 1, Exactly: setAccess}},
 		Past: []command.Change{{Version: "2.6.12", What: "`EX`, `PX`, `NX` and `XX`."}, {Version: "6.0.0", What: "`KEEPTTL`."}, {Version: "6.2.0", What: "`GET`, `EXAT` and `PXAT`."},
 			{Version: "7.0.0", What: "`NX` together with `GET`."}, {Version: "8.1.0", What: "`IFEQ`, as in Valkey."}, {Version: "8.4.0", What: "`IFNE`, `IFDEQ` and `IFDNE`."}},
@@ -22,7 +22,7 @@ func setRow() *command.Row {
 }
 
 func msetexRow() *command.Row {
-	return &command.Row{Name: "msetex", Arity: -4, Flags: command.Write | command.DenyOOM, Cats: command.CatString, Run: cmdMSETEX,
+	return &command.Row{Name: "msetex", Arity: -4, Flags: command.Write | command.DenyOOM | command.HeaderOnly, Needs: command.FeatureRedis8, Cats: command.CatString, Run: cmdMSETEX,
 		Keys:  []command.KeySpec{{Access: command.OW | command.Updates, First: 1, Step: 2, Counted: true}},
 		Tips:  []string{"request_policy:multi_shard", "response_policy:all_succeeded"},
 		Group: "string", Since: "9.1.0", Cost: "O(N), N being the number of keys", Sum: "Atomically sets the values of several keys, optionally with an expiry; as in Valkey.",
@@ -37,6 +37,16 @@ func setAccess(args [][]byte) command.Access {
 		}
 	}
 	return command.OW | command.Updates
+}
+
+// setValues looks for GET and the conditions IFEQ, IFNE, IFDEQ and IFDNE, which need the old value.
+func setValues(args [][]byte) core.ValueAccess {
+	for _, word := range args[min(3, len(args)):] {
+		if command.EqualFold(word, "get") || len(word) > 2 && command.EqualFold(word[:2], "if") {
+			return core.Borrowed
+		}
+	}
+	return core.Headers
 }
 
 func getexRow() *command.Row {
