@@ -12,17 +12,6 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
-// tierRows wraps the handlers of a store with a disk tier, so that the dispatcher has nothing to check without one.
-func tierRows(rows []*command.Row) {
-	for _, cmd := range rows {
-		if run := cmd.Run; run != nil && usesData(cmd) {
-			cmd.Access = command.AccessOf(cmd)
-			cmd.Run = func(c *command.Context) error { return clientOf(c).runTiered(cmd, cmd.Access(c.Args), run) }
-		}
-		tierRows(cmd.Subs)
-	}
-}
-
 // awaitsTier lets a client be suspended for the disk tier, if there is one.
 func (c *client) awaitsTier() {
 	if c.e.store.Tiered() {
