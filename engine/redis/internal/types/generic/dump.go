@@ -14,7 +14,7 @@ import (
 
 func dumpCommands() []*command.Row {
 	restore := func(name, group, since string, more command.Flags, sum string) *command.Row {
-		return &command.Row{Name: name, Arity: -4, Flags: command.Write | command.DenyOOM | more, Cats: command.CatKeyspace | command.CatDangerous, Keys: command.OneKey(command.OW | command.Updates),
+		return &command.Row{Name: name, Arity: -4, Flags: command.Write | command.DenyOOM | command.HeaderOnly | command.Restores | more, Cats: command.CatKeyspace | command.CatDangerous, Keys: command.OneKey(command.OW | command.Updates),
 			Run: cmdRESTORE, Grows: restoreGrows, Group: group, Since: since, Sum: sum,
 			Syntax: `key:key0 ttl:int serialized-value [REPLACE]^3.0.0 [ABSTTL]^5.0.0 ["IDLETIME" seconds:int]^5.0.0 ["FREQ" frequency:int]^5.0.0`,
 			Cost:   "O(N), N being the size of the payload; O(N*log(N)) for sorted sets",
@@ -25,7 +25,7 @@ func dumpCommands() []*command.Row {
 			Group: "generic", Since: "2.6.0", Syntax: "key:key0", Cost: "O(N), N being the size of the value",
 			Sum: "Serializes a value for RESTORE."},
 		restore("restore", "generic", "2.6.0", 0, "Creates a key from a serialized value."),
-		restore("restore-asking", "server", "3.0.0", command.Asking|command.System, "The RESTORE that cluster nodes use to move keys."),
+		restore("restore-asking", "server", "3.0.0", command.Asking|command.System, "The RESTORE that cluster nodes use to move keys.").RunsOn(command.ThisServer),
 	}
 }
 

@@ -17,13 +17,16 @@ func sortCommands() []*command.Row {
 		{Notes: "the keys that `BY` and `GET` read depend on the elements", Access: command.RO | command.Reads, Find: func([][]byte) (int, int, bool) { return 0, 0, false }}}
 	store := command.KeySpec{Notes: "follows `STORE`, which may appear anywhere", Access: command.OW | command.Updates, Find: storeAt}
 	return []*command.Row{
-		{Name: "sort", Arity: -2, Flags: command.Write | command.DenyOOM, Cats: of, Keys: append(keys[:2:2], store), Roams: sortRoams, Run: cmdSORT,
+		{Name: "sort", Arity: -2, Flags: command.Write | command.DenyOOM | command.Patterns, Values: sortValues, Cats: of, Keys: append(keys[:2:2], store), Roams: sortRoams, Run: cmdSORT,
 			Group: "generic", Since: "1.0.0", Syntax: syntax + ` ["STORE" destination:key2]`, Cost: cost,
 			Sum: "Sorts the elements of a list, set or sorted set, and returns or stores them."},
-		{Name: "sort_ro", Arity: -2, Flags: command.ReadOnly, Cats: of, Keys: keys, Roams: sortRoams, Run: cmdSORT,
+		{Name: "sort_ro", Arity: -2, Flags: command.ReadOnly | command.Patterns, Cats: of, Keys: keys, Roams: sortRoams, Run: cmdSORT,
 			Group: "generic", Since: "7.0.0", Syntax: syntax, Cost: cost, Sum: "Sorts the elements of a list, set or sorted set; read-only."},
 	}
 }
+
+// sortValues leaves cold values on disk: promoting all keys of BY could exhaust memory.
+func sortValues([][]byte) core.ValueAccess { return core.Borrowed }
 
 // sortWords gives the option that a request's argument is, and how many arguments go with it.
 func sortWords(word []byte) (name string, more int) {
