@@ -4,20 +4,18 @@ package api
 
 import (
 	"crypto/hmac"
-	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"net"
 	"net/http"
 	"net/netip"
-	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine/console/page"
+	"github.com/cachesrv/cachesrv/internal/sigv4"
 )
 
 // clockSkew is the tolerated clock skew, and the window in which a captured request can be replayed.
@@ -80,13 +78,8 @@ type authorization struct {
 	sum     []byte
 }
 
-const (
-	algorithm = "AWS4-HMAC-SHA256"
-	dateForm  = "20060102T150405Z"
-)
-
 func parseAuthorization(header string) (*authorization, bool) {
-	rest, ok := strings.CutPrefix(header, algorithm+" ")
+	rest, ok := strings.CutPrefix(header, sigv4.Algorithm+" ")
 	if !ok {
 		return nil, false
 	}
@@ -121,12 +114,12 @@ func (s *Server) checkSignature(r *http.Request, body []byte, now time.Time) err
 		return invalidClientToken.New("Unknown access key %q.", a.key)
 	}
 	date := r.Header.Get("X-Amz-Date")
-	at, err := time.Parse(dateForm, date)
+	at, err := time.Parse(sigv4.DateLayout, date)
 	if err != nil || date[:8] != a.scope[0] || !slices.Contains(a.headers, "x-amz-date") {
 		return incompleteSignature.New("The X-Amz-Date header is missing, is not signed, or does not match the date of the credential.")
 	}
 	if skew := now.Sub(at); skew.Abs() > clockSkew {
-		return requestExpired.New("The request time is %s, but the server time is %s: the clock skew is too large.", date, now.UTC().Format(dateForm))
+		return requestExpired.New("The request time is %s, but the server time is %s: the clock skew is too large.", date, now.UTC().Format(sigv4.DateLayout))
 	}
 	if !hmac.Equal(a.sum, signature(r, body, a, secret, date)) {
 		return signatureDoesNotMatch.New("The request signature does not match. Check the secret of access key %s.", a.key)
@@ -142,7 +135,7 @@ type Key struct {
 
 // Sign signs a request with SigV4.
 func Sign(r *http.Request, body []byte, key Key, region, service string, now time.Time) {
-	date := now.UTC().Format(dateForm)
+	date := now.UTC().Format(sigv4.DateLayout)
 	r.Header.Set("X-Amz-Date", date)
 	a := &authorization{key: key.ID, scope: []string{date[:8], region, service, "aws4_request"}, headers: []string{"content-type", "host", "x-amz-date"}}
 	if key.Session != "" {
@@ -153,67 +146,10 @@ func Sign(r *http.Request, body []byte, key Key, region, service string, now tim
 		r.Host = r.URL.Host
 	}
 	sum := signature(r, body, a, key.Secret, date)
-	r.Header.Set("Authorization", fmt.Sprintf("%s Credential=%s/%s, SignedHeaders=%s, Signature=%x", algorithm, key.ID, strings.Join(a.scope, "/"), strings.Join(a.headers, ";"), sum))
+	r.Header.Set("Authorization", fmt.Sprintf("%s Credential=%s/%s, SignedHeaders=%s, Signature=%x", sigv4.Algorithm, key.ID, strings.Join(a.scope, "/"), strings.Join(a.headers, ";"), sum))
 }
 
 // signature computes the expected signature of a request.
 func signature(r *http.Request, body []byte, a *authorization, secret, date string) []byte {
-	request := []string{r.Method, canonicalPath(r.URL), canonicalQuery(r.URL.Query())}
-	for _, name := range a.headers {
-		request = append(request, name+":"+canonicalHeader(r, name))
-	}
-	request = append(request, "", strings.Join(a.headers, ";"), digest(body))
-	text := strings.Join([]string{algorithm, date, strings.Join(a.scope, "/"), digest([]byte(strings.Join(request, "\n")))}, "\n")
-	key := []byte("AWS4" + secret)
-	for _, part := range a.scope {
-		key = keyed(key, part)
-	}
-	return keyed(key, text)
-}
-
-func canonicalPath(u *url.URL) string {
-	path := u.EscapedPath()
-	if path == "" {
-		return "/"
-	}
-	return strings.ReplaceAll(escaped(path), "%2F", "/")
-}
-
-func canonicalQuery(query url.Values) string {
-	var pairs []string
-	for name, values := range query {
-		for _, value := range values {
-			pairs = append(pairs, escaped(name)+"="+escaped(value))
-		}
-	}
-	slices.Sort(pairs)
-	return strings.Join(pairs, "&")
-}
-
-// escaped leaves only letters, digits and -._~ as they are.
-func escaped(text string) string { return strings.ReplaceAll(url.QueryEscape(text), "+", "%20") }
-
-func canonicalHeader(r *http.Request, name string) string {
-	switch name {
-	case "host":
-		return r.Host
-	case "content-length":
-		return strconv.FormatInt(r.ContentLength, 10)
-	}
-	var values []string
-	for _, value := range r.Header.Values(name) {
-		values = append(values, strings.Join(strings.Fields(value), " "))
-	}
-	return strings.Join(values, ",")
-}
-
-func digest(text []byte) string {
-	sum := sha256.Sum256(text)
-	return hex.EncodeToString(sum[:])
-}
-
-func keyed(key []byte, text string) []byte {
-	h := hmac.New(sha256.New, key)
-	h.Write([]byte(text))
-	return h.Sum(nil)
+	return sigv4.Signature(sigv4.SigningKey(secret, a.scope), date, a.scope, r, a.headers, body)
 }

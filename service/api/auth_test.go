@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/hex"
 	"net/http"
 	"net/http/httptest"
@@ -10,7 +11,11 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
+	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/cachesrv/cachesrv/internal/sigv4"
 )
 
 const describe = "Action=DescribeServiceUpdates&Version=2015-02-02"
@@ -88,7 +93,7 @@ func TestWithKeysOnlySignedRequestsAreAnswered(t *testing.T) {
 			sign("KEY", "secret", time.Now())(r)
 			r.Header.Set("Authorization", strings.ReplaceAll(r.Header.Get("Authorization"), ";x-amz-date", ""))
 		}, 400, "IncompleteSignature"},
-		{"half a header", func(r *http.Request) { r.Header.Set("Authorization", algorithm+" Credential=KEY/x") }, 400, "IncompleteSignature"},
+		{"half a header", func(r *http.Request) { r.Header.Set("Authorization", sigv4.Algorithm+" Credential=KEY/x") }, 400, "IncompleteSignature"},
 		{"a password", func(r *http.Request) { r.SetBasicAuth("KEY", "secret") }, 400, "IncompleteSignature"},
 	} {
 		if status, body := post(t, Table{}, options, describe, c.change); status != c.status || !strings.Contains(body, c.want) {
@@ -139,4 +144,18 @@ func TestFailedLoginsAreSlowedAndLogged(t *testing.T) {
 			t.Errorf("100 parallel attempts are answered with %v", count)
 		}
 	})
+}
+
+// A list of ten or more members has parameters whose names are prefixes of each other.
+func TestSignedQueryWithSimilarNames(t *testing.T) {
+	r := httptest.NewRequest(http.MethodPost, "http://localhost/?TagKeys.member.1=a&TagKeys.member.10=b", nil)
+	empty, now := sha256.Sum256(nil), time.Now()
+	key := aws.Credentials{AccessKeyID: "KEY", SecretAccessKey: "secret"}
+	if err := v4.NewSigner().SignHTTP(t.Context(), key, r, hex.EncodeToString(empty[:]), "elasticache", "us-east-1", now); err != nil {
+		t.Fatal(err)
+	}
+	s := &Server{options: Options{Keys: map[string]string{"KEY": "secret"}}}
+	if err := s.checkSignature(r, nil, now); err != nil {
+		t.Error(err)
+	}
 }

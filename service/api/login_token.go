@@ -8,6 +8,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/cachesrv/cachesrv/internal/sigv4"
 )
 
 // Login describes the token of an IAM user.
@@ -20,10 +22,10 @@ type Login struct {
 
 // Token returns the password for AUTH, which is valid for 15 minutes from now.
 func (l Login) Token(key Key, now time.Time) string {
-	date, host := now.UTC().Format(dateForm), strings.ToLower(l.Cache)
+	date, host := now.UTC().Format(sigv4.DateLayout), strings.ToLower(l.Cache)
 	a := &authorization{key: key.ID, scope: []string{date[:8], l.Region, "elasticache", "aws4_request"}, headers: []string{"host"}}
 	query := url.Values{
-		"Action": {"connect"}, "User": {l.User}, "X-Amz-Algorithm": {algorithm}, "X-Amz-Credential": {key.ID + "/" + strings.Join(a.scope, "/")},
+		"Action": {"connect"}, "User": {l.User}, "X-Amz-Algorithm": {sigv4.Algorithm}, "X-Amz-Credential": {key.ID + "/" + strings.Join(a.scope, "/")},
 		"X-Amz-Date": {date}, "X-Amz-Expires": {"900"}, "X-Amz-SignedHeaders": {"host"},
 	}
 	if l.Serverless {
@@ -32,6 +34,6 @@ func (l Login) Token(key Key, now time.Time) string {
 	if key.Session != "" {
 		query.Set("X-Amz-Security-Token", key.Session)
 	}
-	r := &http.Request{Method: http.MethodGet, Host: host, URL: &url.URL{RawQuery: canonicalQuery(query)}}
+	r := &http.Request{Method: http.MethodGet, Host: host, URL: &url.URL{RawQuery: sigv4.CanonicalQuery(query)}}
 	return fmt.Sprintf("%s/?%s&X-Amz-Signature=%x", host, r.URL.RawQuery, signature(r, nil, a, key.Secret, date))
 }

@@ -10,6 +10,8 @@ import (
 	"path"
 	"strings"
 	"time"
+
+	"github.com/cachesrv/cachesrv/internal/sigv4"
 )
 
 // signingDays is how many days ahead a node gets signing keys, and so how long logins outlast the service.
@@ -53,11 +55,8 @@ func (g Grant) Line(user string, to Target, now time.Time) string {
 	var line strings.Builder
 	fmt.Fprintf(&line, LinePrefix+"%s %s %s %s %s %x", user, g.Key, to.Name, resourceType, to.Region, credential)
 	for offset := -1; offset <= signingDays; offset++ { // yesterday's tokens are valid just after midnight
-		day, key := now.UTC().AddDate(0, 0, offset).Format("20060102"), []byte("AWS4"+g.Secret)
-		for _, part := range []string{day, to.Region, "elasticache", "aws4_request"} {
-			key = mac(key, part)
-		}
-		fmt.Fprintf(&line, " %s=%x", day, key)
+		day := now.UTC().AddDate(0, 0, offset).Format("20060102")
+		fmt.Fprintf(&line, " %s=%x", day, sigv4.SigningKey(g.Secret, []string{day, to.Region, "elasticache", "aws4_request"}))
 	}
 	return line.String()
 }

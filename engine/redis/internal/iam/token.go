@@ -5,14 +5,15 @@ package iam
 import (
 	"bytes"
 	"crypto/hmac"
-	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/cachesrv/cachesrv/internal/sigv4"
 )
 
 const (
@@ -20,10 +21,7 @@ const (
 	clockSkew     = 5 * time.Minute  // how far the signer's clock may be ahead
 	maxTokenSize  = 16 << 10         // leaves room for the session token of temporary credentials
 
-	algorithm      = "AWS4-HMAC-SHA256"
 	signatureParam = "X-Amz-Signature"
-	dateLayout     = "20060102T150405Z"
-	emptyPayload   = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855" // SHA-256 of no bytes
 )
 
 var (
@@ -68,11 +66,11 @@ func parseToken(text []byte) (*token, error) {
 			return nil, errMalformed
 		}
 	}
-	if query.Get("Action") != "connect" || query.Get("X-Amz-Algorithm") != algorithm || query.Get("X-Amz-SignedHeaders") != "host" {
+	if query.Get("Action") != "connect" || query.Get("X-Amz-Algorithm") != sigv4.Algorithm || query.Get("X-Amz-SignedHeaders") != "host" {
 		return nil, errMalformed
 	}
 	credential, date := strings.Split(query.Get("X-Amz-Credential"), "/"), query.Get("X-Amz-Date")
-	signed, dateErr := time.Parse(dateLayout, date)
+	signed, dateErr := time.Parse(sigv4.DateLayout, date)
 	seconds, expiresErr := strconv.ParseUint(query.Get("X-Amz-Expires"), 10, 32)
 	signature, signatureErr := hex.DecodeString(query.Get(signatureParam))
 	if errors.Join(dateErr, expiresErr, signatureErr) != nil || len(credential) != 5 ||
@@ -110,20 +108,6 @@ func (t *token) verify(g *grant, now time.Time) error {
 
 // sign returns the signature that the token must have. It covers every parameter, including unknown ones.
 func (t *token) sign(key []byte) []byte {
-	type pair struct{ name, value string }
-	pairs := make([]pair, 0, len(t.query))
-	for name, values := range t.query {
-		pairs = append(pairs, pair{escape(name), escape(values[0])})
-	}
-	slices.SortFunc(pairs, func(a, b pair) int { return strings.Compare(a.name, b.name) })
-	query := make([]string, len(pairs))
-	for i, p := range pairs {
-		query[i] = p.name + "=" + p.value
-	}
-	request := sha256.Sum256([]byte(strings.Join([]string{"GET", "/", strings.Join(query, "&"), "host:" + t.cache, "", "host", emptyPayload}, "\n")))
-	mac := hmac.New(sha256.New, key)
-	mac.Write([]byte(strings.Join([]string{algorithm, t.query.Get("X-Amz-Date"), strings.Join(t.scope, "/"), hex.EncodeToString(request[:])}, "\n")))
-	return mac.Sum(nil)
+	r := &http.Request{Method: http.MethodGet, Host: t.cache, URL: &url.URL{RawQuery: t.query.Encode()}}
+	return sigv4.Signature(key, t.query.Get("X-Amz-Date"), t.scope, r, []string{"host"}, nil)
 }
-
-func escape(text string) string { return strings.ReplaceAll(url.QueryEscape(text), "+", "%20") }
