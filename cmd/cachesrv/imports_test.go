@@ -14,12 +14,14 @@ const module = "github.com/cachesrv/cachesrv"
 var mayImport = map[string][]string{
 	"config":           {"core/evict"},
 	"core":             {},
-	"engine":           {"core", "config"},
-	"engine/redis":     {"engine", "core", "config"},
+	"engine":           {"core", "config", "internal/replies"},
+	"engine/redis":     {"engine", "core", "config", "internal/replies", "internal/sigv4"},
 	"engine/memcached": {"engine", "core", "config"},
-	"service":          {"engine", "engine/redis", "engine/memcached", "core", "config", "internal/admin", "internal/client", "internal/datacopy"},
+	"service":          {"engine", "engine/redis", "engine/memcached", "core", "config", "internal/admin", "internal/client", "internal/datacopy", "internal/replies", "internal/sigv4"},
 
-	// What the command line, the service and other controllers share. Only datacopy links an engine.
+	// Shared packages. Only datacopy links an engine, so a controller that needs admin stays small.
+	"internal/replies":  {},
+	"internal/sigv4":    {},
 	"internal/client":   {"config", "core", "engine/changelog", "engine/redis/resp"},
 	"internal/admin":    {"internal/client", "core", "engine"},
 	"internal/datacopy": {"internal/client", "engine", "engine/redis", "core", "config"},

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine/console/page"
-	"github.com/cachesrv/cachesrv/engine/internal/replies"
+	"github.com/cachesrv/cachesrv/internal/replies"
 )
 
 type redisServer struct {

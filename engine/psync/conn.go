@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cachesrv/cachesrv/engine/internal/replies"
+	"github.com/cachesrv/cachesrv/internal/replies"
 )
 
 // readAhead is the size of the read buffer, in which Transfer searches for the end marker.

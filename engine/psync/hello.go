@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/cachesrv/cachesrv/engine/changelog"
-	"github.com/cachesrv/cachesrv/engine/internal/replies"
+	"github.com/cachesrv/cachesrv/internal/replies"
 )
 
 // Hello describes a replica to its primary.

@@ -2,7 +2,7 @@
 
 package psync
 
-import "github.com/cachesrv/cachesrv/engine/internal/replies"
+import "github.com/cachesrv/cachesrv/internal/replies"
 
 // Login authenticates a connection that is not used for a sync.
 func (c *Conn) Login(h *Hello) error { return c.login(h) }

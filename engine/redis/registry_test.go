@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/core"
-	reply "github.com/cachesrv/cachesrv/engine/internal/replies"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	reply "github.com/cachesrv/cachesrv/internal/replies"
 )
 
 func TestIncompleteStatePanics(t *testing.T) {

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine/changelog"
-	"github.com/cachesrv/cachesrv/engine/internal/replies"
 	"github.com/cachesrv/cachesrv/engine/psync"
+	"github.com/cachesrv/cachesrv/internal/replies"
 )
 
 // Server is how a server is reached.

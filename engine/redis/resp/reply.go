@@ -6,7 +6,7 @@ import (
 	"bufio"
 	"math"
 
-	"github.com/cachesrv/cachesrv/engine/internal/replies"
+	"github.com/cachesrv/cachesrv/internal/replies"
 )
 
 // Refusal is an error reply, as in "ERR syntax error".

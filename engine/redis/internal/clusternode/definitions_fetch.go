@@ -16,9 +16,9 @@ import (
 
 	"github.com/cachesrv/cachesrv/engine/changelog"
 	"github.com/cachesrv/cachesrv/engine/cluster"
-	"github.com/cachesrv/cachesrv/engine/internal/replies"
 	"github.com/cachesrv/cachesrv/engine/psync"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/internal/replies"
 )
 
 // definitionsCall is the first word of the calls that a node answers itself. It is no command, so nodes of earlier

@@ -11,7 +11,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/changelog"
-	"github.com/cachesrv/cachesrv/engine/internal/replies"
+	"github.com/cachesrv/cachesrv/internal/replies"
 )
 
 // Aux describes one kind of state that is not a key's value, such as the indexes. For each way in which data moves it

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cachesrv/cachesrv/engine/internal/replies"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/typetest"
+	"github.com/cachesrv/cachesrv/internal/replies"
 )
 
 type client struct {

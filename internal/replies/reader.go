@@ -1,6 +1,5 @@
 // Reader: RESP replies as a client receives them.
 
-// Package replies reads RESP2 and RESP3 replies from a connection to another server.
 package replies
 
 import (
@@ -20,11 +19,8 @@ type Value struct {
 	List []Value // of an aggregate; the keys and values of a map alternate
 }
 
-// After either error, the connection is out of sync and has to be closed.
-var (
-	ErrProtocol = errors.New("invalid Redis protocol data")
-	ErrTooLong  = errors.New("the reply is too long")
-)
+// ErrTooLong means that the budget is used up. The connection is out of sync and has to be closed.
+var ErrTooLong = errors.New("the reply is too long")
 
 const (
 	maxLength = 512 << 20 // of a string or an aggregate
@@ -80,24 +76,24 @@ func (r *Reader) finish(line string, depth int) (Value, error) {
 		return Value{}, ErrProtocol
 	}
 	kind, text := line[0], line[1:]
-	switch kind {
-	case '+', '-', ',', '#', '(', '_':
+	if kind == ':' {
+		if _, err := strconv.ParseInt(text, 10, 64); err != nil {
+			return Value{}, ErrProtocol
+		}
+	}
+	if isLine(kind) {
 		return Value{Kind: kind, Text: text, Null: kind == '_'}, nil
 	}
-	n, err := strconv.ParseInt(text, 10, 64)
-	switch {
-	case err != nil || strings.IndexByte(":$=!*~>%|", kind) < 0:
-		return Value{}, ErrProtocol
-	case kind == ':':
-		return Value{Kind: kind, Text: text}, nil
-	case n > maxLength:
+	switch n, ok := announced(kind, text); {
+	case !ok || n > maxLength:
 		return Value{}, ErrProtocol
 	case n < 0:
 		return Value{Kind: kind, Null: true}, nil
-	case kind == '$' || kind == '=' || kind == '!':
-		return r.bulk(kind, int(n))
+	case isString(kind):
+		return r.bulk(kind, n)
+	default:
+		return r.aggregate(kind, n, depth)
 	}
-	return r.aggregate(kind, int(n), depth)
 }
 
 func (r *Reader) bulk(kind byte, n int) (Value, error) {
@@ -136,11 +132,8 @@ func truncated(err error) error {
 }
 
 func (r *Reader) aggregate(kind byte, n, depth int) (Value, error) {
-	if depth >= r.MaxDepth && (n > 0 || kind == '|') {
+	if depth >= r.MaxDepth && n > 0 {
 		return Value{}, ErrProtocol
-	}
-	if kind == '%' || kind == '|' {
-		n *= 2
 	}
 	v := Value{Kind: kind}
 	for range n {
@@ -151,7 +144,7 @@ func (r *Reader) aggregate(kind byte, n, depth int) (Value, error) {
 		v.List = append(v.List, element)
 	}
 	if kind == '|' { // attributes precede the value that they describe
-		return r.value(depth + 1)
+		return v.List[n-1], nil
 	}
 	return v, nil
 }
