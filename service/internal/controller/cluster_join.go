@@ -6,17 +6,14 @@ package controller
 
 import (
 	"context"
-	"errors"
-	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/cachesrv/cachesrv/internal/admin"
 	"github.com/cachesrv/cachesrv/service/internal/actions"
-	"github.com/cachesrv/cachesrv/service/internal/machine"
 	"github.com/cachesrv/cachesrv/service/internal/records"
-	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
 // formCluster creates the cluster. Slots are assigned first, so that the initial data is on the right nodes. Replicas
@@ -37,13 +34,14 @@ func (ctl *controller) formCluster(c *records.Cache) {
 			return
 		}
 	}
-	words := []string{"create", "--replicas=" + strconv.Itoa(each-1)}
+	o := admin.CreateOptions{Replicas: each - 1}
 	for i := range each { // first all primaries, then a replica of each, and so on
 		for _, nodes := range there {
-			words = append(words, c.HostPort(nodes[i].Address))
+			o.Addresses = append(o.Addresses, c.HostPort(nodes[i].Address))
 		}
 	}
-	ctl.runCluster(c, func(err error) {
+	create := func(ctx context.Context, a clusterAdmin) error { return a.Create(ctx, o) }
+	ctl.runCluster(c, "create", o.Addresses, create, func(err error) {
 		if err == nil {
 			ctl.change(func(c *records.Cache) {
 				c.Formed = true
@@ -57,7 +55,7 @@ func (ctl *controller) formCluster(c *records.Cache) {
 		}
 		ctl.failed("the servers failed to form a cluster: starting over", "", err)
 		ctl.resetCluster()
-	}, words...)
+	})
 }
 
 // formationStalled reports whether all nodes have been up for a while without forming a working cluster: a node was
@@ -112,12 +110,13 @@ func (ctl *controller) reachableNodes(sh *records.Shard) []*records.Node {
 	return list
 }
 
-func (ctl *controller) join(c *records.Cache, sh *records.Shard, n *records.Node, known string) {
-	words := []string{"add", known, c.HostPort(n.Address)}
+func (ctl *controller) join(c *records.Cache, sh *records.Shard, n *records.Node, seed string) {
+	o := admin.AddOptions{Seed: seed, Address: c.HostPort(n.Address)}
 	if n.ID != sh.Primary {
-		words = append(words, "--replica-of="+c.HostPort(sh.Node(sh.Primary).Address))
+		o.ReplicaOf = c.HostPort(sh.Node(sh.Primary).Address)
 	}
-	ctl.runCluster(c, func(err error) {
+	add := func(ctx context.Context, a clusterAdmin) error { return a.Add(ctx, o) }
+	ctl.runCluster(c, "add", []string{seed, o.Address, o.ReplicaOf}, add, func(err error) {
 		if err != nil && ctl.s.Ctx.Err() != nil {
 			return // the next service resumes it
 		}
@@ -132,7 +131,7 @@ func (ctl *controller) join(c *records.Cache, sh *records.Shard, n *records.Node
 			} // otherwise it was promoted before its join was recorded, and may have the only copy
 		}
 		ctl.changeNode(n.ID, func(n *records.Node) { n.Joined = true })
-	}, words...)
+	})
 }
 
 // resetNode undoes a partial join. A replica that still has data from before its host was lost is removed, if it
@@ -145,42 +144,5 @@ func (ctl *controller) resetNode(sh *records.Shard, n *records.Node) {
 	}
 	if own, _ := m.slots(); own == "" && m.conn != nil {
 		ctl.remove(m)
-	}
-}
-
-// runCluster runs `cachesrv cluster` as a job.
-func (ctl *controller) runCluster(c *records.Cache, then func(err error), words ...string) {
-	words = append([]string{"cluster", words[0], "--user=" + machine.ServiceUser}, words[1:]...)
-	if ctl.s.NetworkRules().NodesAllowFrom(c) != "" { // which need not include this host's default address
-		words = append(words, "--source="+c.FallbackNode().Address)
-	}
-	if c.TLS {
-		words = append(words, "--tls", "--cacert="+ctl.s.CA.Path())
-	}
-	ctl.startJob("cluster "+words[1], func(ctx context.Context) error {
-		return ctl.runCLI(ctx, c, words)
-	}, then)
-	for _, sh := range c.Shards {
-		for _, n := range sh.Nodes {
-			if slices.ContainsFunc(words, func(word string) bool { return word[strings.IndexByte(word, '=')+1:] == c.HostPort(n.Address) }) {
-				ctl.job.needs = append(ctl.job.needs, n.ID)
-			}
-		}
-	}
-}
-
-// cliRunner runs a subcommand of cachesrv against the nodes of a cache.
-type cliRunner func(ctx context.Context, c *records.Cache, words []string) error
-
-// execCLI returns a runner that starts the installed binary.
-func execCLI(s *state.State) cliRunner {
-	return func(ctx context.Context, c *records.Cache, words []string) error {
-		run := exec.CommandContext(ctx, s.Options.Program, words...)
-		run.Env = []string{"REDISCLI_AUTH=" + c.Secret}
-		out, err := run.CombinedOutput()
-		if err != nil {
-			err = errors.Join(err, errors.New(strings.TrimSpace(string(out))))
-		}
-		return err
 	}
 }

@@ -5,18 +5,20 @@
 package controller
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/cachesrv/cachesrv/internal/admin"
 	"github.com/cachesrv/cachesrv/service/internal/machine"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 	"github.com/cachesrv/cachesrv/service/internal/state"
 )
 
-// leave removes a node from the cluster. known is the flag that names another node. A primary whose shard remains fails
+// leave removes a node from the cluster. seed is the address of another node. A primary whose shard remains fails
 // over first.
-func (ctl *controller) leave(c *records.Cache, sh *records.Shard, n *records.Node, known string) {
+func (ctl *controller) leave(c *records.Cache, sh *records.Shard, n *records.Node, seed string) {
 	if n.ID == sh.Primary && len(sh.Staying()) > 0 {
 		if to := ctl.handoverTarget(sh); to != nil {
 			ctl.failOverTo(sh, to.ID)
@@ -40,13 +42,18 @@ func (ctl *controller) leave(c *records.Cache, sh *records.Shard, n *records.Nod
 	if !ctl.canSpare(c, n) {
 		return
 	}
-	ctl.runCluster(c, func(err error) {
+	o := admin.RemoveOptions{Seed: seed, Address: c.HostPort(n.Address)}
+	remove := func(ctx context.Context, a clusterAdmin) error {
+		_, err := a.Remove(ctx, o)
+		return err
+	}
+	ctl.runCluster(c, "remove", []string{seed, o.Address}, remove, func(err error) {
 		if err != nil {
 			ctl.failed("cannot remove a node from the cluster", n.ID, err)
 			return
 		}
 		ctl.recordDeparture(c, sh, n)
-	}, "remove", known, c.HostPort(n.Address))
+	})
 }
 
 // recordDeparture removes a node that has left the cluster from the record.

@@ -29,7 +29,7 @@ type controller struct {
 	key                  records.Key
 	log                  hclog.Logger
 	wake                 chan struct{}
-	runCLI               cliRunner
+	newAdmin             adminFactory // set by the manager
 	members              map[string]*member
 	portHolders          map[string]*member // by listen address; see closeUnusedPorts
 	created              time.Time          // distinguishes the cache from a later one of the same name
@@ -58,7 +58,7 @@ type controller struct {
 }
 
 func newController(s *state.State, c *records.Cache) *controller {
-	return &controller{s: s, key: records.KeyOf(c), created: c.Created, runCLI: execCLI(s),
+	return &controller{s: s, key: records.KeyOf(c), created: c.Created,
 		log: s.Log.Named(c.ID), wake: make(chan struct{}, 1), members: map[string]*member{}, portHolders: map[string]*member{}, linksDown: map[string]time.Time{}, done: make(chan struct{})}
 }
 

@@ -5,11 +5,13 @@
 package controller
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine/group"
+	"github.com/cachesrv/cachesrv/internal/admin"
 	"github.com/cachesrv/cachesrv/service/internal/machine"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
@@ -201,21 +203,21 @@ func (ctl *controller) recordPrimary(c *records.Cache, sh *records.Shard) (done 
 // reshape adds new nodes, then rebalances the slots once every shard could fail over, then removes leaving nodes. It
 // reports whether nothing is left to do.
 func (ctl *controller) reshape(c *records.Cache, safe bool) (done bool) {
-	known := "" // the flag that names a cluster member
+	seed := "" // the address of a cluster member
 	for _, sh := range c.Shards {
 		for _, n := range sh.Nodes {
 			if n.Joined && !n.Leaving && ctl.members[n.ID].up() {
-				known = "--addr=" + c.HostPort(n.Address)
+				seed = c.HostPort(n.Address)
 			}
 		}
 	}
-	if known == "" {
+	if seed == "" {
 		return false
 	}
 	for _, sh := range c.Shards {
 		for _, n := range sh.Nodes {
 			if !n.Joined && c.Clustered(n) && (n.ID == sh.Primary || !ctl.members[n.ID].hostLost) {
-				ctl.join(c, sh, n, known)
+				ctl.join(c, sh, n, seed)
 				return false
 			}
 		}
@@ -224,12 +226,12 @@ func (ctl *controller) reshape(c *records.Cache, safe bool) (done bool) {
 		if c.Membership.Secondary() {
 			ctl.followSlots(c)
 		} else if safe && ctl.newShardsReplicated(c) && ctl.secondariesReady(c) {
-			ctl.rebalance(c, known)
+			ctl.rebalance(c, seed)
 		}
 		return false
 	}
 	if sh, n := c.NextLeaving(); n != nil {
-		ctl.leave(c, sh, n, known)
+		ctl.leave(c, sh, n, seed)
 		return false
 	}
 	return true
@@ -251,11 +253,11 @@ func (ctl *controller) newShardsReplicated(c *records.Cache) bool {
 
 // rebalance spreads the slots evenly over the remaining shards. Leaving shards keep their replicas until they have no
 // slots. It waits while a shard with slots has no writable primary.
-func (ctl *controller) rebalance(c *records.Cache, known string) {
+func (ctl *controller) rebalance(c *records.Cache, seed string) {
 	if ctl.applied.record != c { // the servers may not have suspended eviction yet
 		return
 	}
-	words, view := []string{"rebalance", known}, ctl.clusterNodes(c)
+	o, view := admin.RebalanceOptions{Seed: seed}, ctl.clusterNodes(c)
 	for _, sh := range c.Shards {
 		primary := sh.Node(sh.Primary)
 		if m := ctl.members[primary.ID]; m.hostLost && len(sh.Staying()) == 0 && isEmptyPrimary(lineAt(view, c.HostPort(primary.Address))) {
@@ -267,15 +269,19 @@ func (ctl *controller) rebalance(c *records.Cache, known string) {
 			return
 		}
 		if len(sh.Staying()) == 0 {
-			words = append(words, "--without="+c.HostPort(primary.Address))
+			o.Without = append(o.Without, c.HostPort(primary.Address))
 		}
 		for _, n := range sh.Nodes { // it has been replaced, but the cluster may not have detected its failure yet
 			if at := c.HostPort(n.Address); !n.Joined && ctl.members[n.ID].hostLost && isEmptyPrimary(lineAt(view, at)) {
-				words = append(words, "--without="+at)
+				o.Without = append(o.Without, at)
 			}
 		}
 	}
-	ctl.runCluster(c, func(err error) {
+	rebalance := func(ctx context.Context, a clusterAdmin) error {
+		_, err := a.Rebalance(ctx, o)
+		return err
+	}
+	ctl.runCluster(c, "rebalance", append([]string{seed}, o.Without...), rebalance, func(err error) {
 		if err != nil {
 			ctl.failed("cannot rebalance the slots", "", err)
 			if strings.Contains(err.Error(), "(maxmemory)") {
@@ -287,7 +293,7 @@ func (ctl *controller) rebalance(c *records.Cache, known string) {
 		if ctl.readSlots(c); ctl.record().MisplacedSlots() == 0 {
 			ctl.change(func(c *records.Cache) { c.Unbalanced = false })
 		}
-	}, words...)
+	})
 }
 
 // readSlots records which slots each shard has.

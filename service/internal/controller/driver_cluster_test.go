@@ -6,15 +6,17 @@ package controller
 
 import (
 	"bufio"
+	"context"
+	"errors"
 	"fmt"
 	"net"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
+	"github.com/cachesrv/cachesrv/internal/admin"
+	"github.com/cachesrv/cachesrv/internal/client"
 	"github.com/cachesrv/cachesrv/service/internal/machine"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 	"github.com/cachesrv/cachesrv/service/internal/state/statetest"
@@ -65,7 +67,6 @@ func clusterWithLostHost(t *testing.T, nodes string) (*records.Cache, *controlle
 	c, on := statetest.Sharded(1, 1), &scriptedHost{view: nodes, heard: make(chan string, 9)}
 	c.Formed = true
 	s := statetest.New(t, c)
-	s.Options.Program = "/no/such/program"
 	ctl, last := newController(s, c), 0
 	for _, sh := range c.Shards {
 		for _, n := range sh.Nodes {
@@ -85,6 +86,18 @@ func clusterWithLostHost(t *testing.T, nodes string) (*records.Cache, *controlle
 	return c, ctl, on
 }
 
+// addsWith returns the factory of a clusterAdmin that implements only Add.
+func addsWith(add func(context.Context) error) adminFactory {
+	return func(client.Options) clusterAdmin { return addOnly{add: add} }
+}
+
+type addOnly struct {
+	clusterAdmin
+	add func(context.Context) error
+}
+
+func (a addOnly) Add(ctx context.Context, _ admin.AddOptions) error { return a.add(ctx) }
+
 const ofTwoShards = "a 127.0.0.1:6379@1 %s - 0 0 1 connected%s\nb 127.0.0.2:6379@1 %s 0 0 1 connected%s\nc 127.0.0.3:6379@1 master - 0 0 1 connected 0-99\n"
 
 // TestJoinedWithoutRecord: a replica was promoted before its join was recorded. It has the only copy and is never
@@ -94,7 +107,8 @@ func TestJoinedWithoutRecord(t *testing.T) {
 		c, ctl, on := clusterWithLostHost(t, fmt.Sprintf(ofTwoShards, "slave,fail", "", "myself,master -", slots))
 		n := c.Shards[0].Nodes[1]
 		n.Joined = false
-		for ctl.join(c, c.Shards[0], n, "--addr=127.0.0.3:6379"); ctl.job != nil; ctl.pollJob() {
+		ctl.newAdmin = addsWith(func(context.Context) error { return errors.New("the node is not empty") })
+		for ctl.join(c, c.Shards[0], n, "127.0.0.3:6379"); ctl.job != nil; ctl.pollJob() {
 			<-ctl.wake
 		}
 		if now := ctl.record().Shards[0].Nodes[1]; now.Joined != joined || (len(on.removed) == 0) != joined {
@@ -120,11 +134,11 @@ func TestPrimaryLostWhileReplicaJoins(t *testing.T) {
 // TestJobForALostHost: a job that needs a node on a lost host is canceled.
 func TestJobForALostHost(t *testing.T) {
 	c, ctl, _ := clusterWithLostHost(t, "")
-	ctl.s.Options.Program = filepath.Join(t.TempDir(), "patient")
-	if err := os.WriteFile(ctl.s.Options.Program, []byte("#!/bin/sh\nexec sleep 1000\n"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	ctl.runCluster(c, func(error) {}, "add", "--addr="+c.HostPort("127.0.0.3"), c.HostPort("127.0.0.1"))
+	ctl.newAdmin = addsWith(func(ctx context.Context) error {
+		<-ctx.Done()
+		return ctx.Err()
+	})
+	ctl.join(c, c.Shards[0], c.Shards[0].Nodes[0], "127.0.0.3:6379")
 	if !ctl.pollJob() {
 		t.Fatal("it has not begun")
 	}

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Cluster mode on fake hosts: the cluster's own elections, and `cachesrv cluster`.
+// Cluster mode on fake hosts: the cluster's own elections, and its administration.
 
 package controller
 
@@ -10,10 +10,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/internal/admin"
+	"github.com/cachesrv/cachesrv/internal/client"
 	"github.com/cachesrv/cachesrv/service/internal/records"
 )
 
@@ -87,64 +87,81 @@ func (p *fakeServer) clusterCommand(words []string) string {
 	return "OK"
 }
 
-// runCLI implements `cachesrv cluster`. Each subcommand is atomic.
-func (w *world) runCLI(_ context.Context, _ *records.Cache, words []string) error {
+// fakeAdmin implements clusterAdmin. Each operation is atomic.
+type fakeAdmin struct{ *world }
+
+func (w *world) newAdmin(client.Options) clusterAdmin { return fakeAdmin{w} }
+
+func (w fakeAdmin) Create(_ context.Context, o admin.CreateOptions) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if err := w.step(""); err != nil {
 		return err
 	}
-	var nodes []*fakeServer
-	flags := map[string][]string{}
-	for _, word := range words[2:] {
-		if name, value, is := strings.Cut(word, "="); is {
-			flags[name] = append(flags[name], value)
-		} else {
-			nodes = append(nodes, w.serverAt(word))
-		}
+	if len(w.members()) > 0 {
+		return errors.New("the nodes are not empty")
 	}
-	switch words[1] {
-	case "create":
-		replicas, err := strconv.Atoi(flags["--replicas"][0])
-		if err != nil || len(w.members()) > 0 {
-			return errors.Join(err, errors.New("the nodes are not empty"))
+	primaries := len(o.Addresses) / (o.Replicas + 1)
+	for i, address := range o.Addresses {
+		p := w.serverAt(address)
+		if p.joined = true; i >= primaries {
+			p.follows = w.serverAt(o.Addresses[i%primaries]).address
 		}
-		primaries := len(nodes) / (replicas + 1)
-		for i, p := range nodes {
-			if p.joined = true; i >= primaries {
-				p.follows = nodes[i%primaries].address
-			}
-		}
-	case "add":
-		nodes[0].joined = true
-		for _, primary := range flags["--replica-of"] {
-			nodes[0].follows = w.serverAt(primary).address
-		}
-	case "rebalance":
-		if w.scaleInFails && len(flags["--without"]) > 0 {
-			return errors.New("the target has no memory left (maxmemory) for the slots")
-		}
-		var owners []*fakeServer
-		for _, p := range w.members() {
-			replicated := slices.ContainsFunc(w.members(), func(r *fakeServer) bool { return r.follows == p.address && r.reachable() })
-			if p.slots == 0 && p.follows == "" && !replicated && !slices.Contains(flags["--without"], p.address+":6379") {
-				w.t.Errorf("%s gets slots before it has a replica", p.node)
-			}
-			if p.slots = 0; p.follows == "" && !slices.Contains(flags["--without"], p.address+":6379") {
-				owners = append(owners, p)
-			}
-		}
-		for i, p := range owners {
-			first, last := core.SlotShare(i, len(owners))
-			p.slots = last - first + 1
-		}
-	case "remove":
-		if nodes[0].slots > 0 {
-			w.t.Errorf("%s is removed with its slots", nodes[0].node)
-		}
-		nodes[0].joined, nodes[0].follows = false, ""
 	}
 	return nil
+}
+
+func (w fakeAdmin) Add(_ context.Context, o admin.AddOptions) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if err := w.step(""); err != nil {
+		return err
+	}
+	p := w.serverAt(o.Address)
+	if p.joined = true; o.ReplicaOf != "" {
+		p.follows = w.serverAt(o.ReplicaOf).address
+	}
+	return nil
+}
+
+func (w fakeAdmin) Rebalance(_ context.Context, o admin.RebalanceOptions) (none admin.Result, _ error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if err := w.step(""); err != nil {
+		return none, err
+	}
+	if w.scaleInFails && len(o.Without) > 0 {
+		return none, errors.New("the target has no memory left (maxmemory) for the slots")
+	}
+	var owners []*fakeServer
+	for _, p := range w.members() {
+		replicated := slices.ContainsFunc(w.members(), func(r *fakeServer) bool { return r.follows == p.address && r.reachable() })
+		if p.slots == 0 && p.follows == "" && !replicated && !slices.Contains(o.Without, p.address+":6379") {
+			w.t.Errorf("%s gets slots before it has a replica", p.node)
+		}
+		if p.slots = 0; p.follows == "" && !slices.Contains(o.Without, p.address+":6379") {
+			owners = append(owners, p)
+		}
+	}
+	for i, p := range owners {
+		first, last := core.SlotShare(i, len(owners))
+		p.slots = last - first + 1
+	}
+	return none, nil
+}
+
+func (w fakeAdmin) Remove(_ context.Context, o admin.RemoveOptions) (none admin.Result, _ error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if err := w.step(""); err != nil {
+		return none, err
+	}
+	p := w.serverAt(o.Address)
+	if p.slots > 0 {
+		w.t.Errorf("%s is removed with its slots", p.node)
+	}
+	p.joined, p.follows = false, ""
+	return none, nil
 }
 
 // awaitCluster waits until the group is available with a number of shards, each with a primary and a replica, and

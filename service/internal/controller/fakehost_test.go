@@ -81,7 +81,7 @@ func (w *world) open() {
 	s := statetest.OpenIn(w.t, w.dir, w.fleet)
 	s.Options.ReplaceAfter, s.Options.ServerlessShardSize = time.Minute, 1<<30
 	w.locked(func() { w.s = s })
-	w.manager = startManager(s, w.runCLI)
+	w.manager = startManager(s, w.newAdmin)
 }
 
 func (w *world) locked(f func()) {

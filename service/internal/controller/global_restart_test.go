@@ -57,7 +57,7 @@ func TestPrimaryRegionRestarts(t *testing.T) {
 					}
 				})
 				begun := time.Now()
-				w.manager = startManager(s, w.runCLI)
+				w.manager = startManager(s, w.newAdmin)
 				w.await("restart", func() bool { return w.shop().Membership.Role == role && applied() })
 				if took := time.Since(begun); took > 5*time.Second {
 					t.Errorf("the restart took %s", took)

@@ -15,8 +15,8 @@ import (
 
 // Manager follows the committed records. API actions never call it: they only change records.
 type Manager struct {
-	s      *state.State
-	runCLI cliRunner
+	s        *state.State
+	newAdmin adminFactory
 
 	mu          sync.Mutex // guards the fields below
 	controllers map[records.Key]*controller
@@ -25,10 +25,10 @@ type Manager struct {
 
 // StartManager starts a controller for every cache, now and whenever one is created. It must be called before
 // anything else changes records. The controllers stop when s is closed.
-func StartManager(s *state.State) *Manager { return startManager(s, execCLI(s)) }
+func StartManager(s *state.State) *Manager { return startManager(s, newAdmin) }
 
-func startManager(s *state.State, runCLI cliRunner) *Manager {
-	m := &Manager{s: s, runCLI: runCLI, controllers: map[records.Key]*controller{}}
+func startManager(s *state.State, newAdmin adminFactory) *Manager {
+	m := &Manager{s: s, newAdmin: newAdmin, controllers: map[records.Key]*controller{}}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	s.Observe(m.committed)
@@ -46,7 +46,7 @@ func startManager(s *state.State, runCLI cliRunner) *Manager {
 
 // add starts a controller. m.mu is held.
 func (m *Manager) add(ctl *controller) {
-	ctl.runCLI = m.runCLI
+	ctl.newAdmin = m.newAdmin
 	m.controllers[ctl.key] = ctl
 	m.s.Start("controller of "+ctl.key.Id, func() { ctl.run(m.s.Ctx) })
 }
