@@ -66,6 +66,9 @@ type ReplyGate struct {
 
 // Reach reports whether both have reached pos.
 func (g ReplyGate) Reach(pos uint64) engine.Reached {
+	if pos == 1 { // no record ends there: the reply depends on none, and an empty log would never reach it
+		pos = 0
+	}
 	reached := engine.Open
 	if g.File != nil {
 		switch g.File.Reach(pos) {
