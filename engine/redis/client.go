@@ -41,7 +41,6 @@ type client struct {
 	waited     bool // the current login has done its waiting
 	counts     bool // the current request is one of those that slotUses counts
 	flushed    bool // its request has emptied the store, so the snapshot on the disk has to be emptied too
-	parked     bool // set by throttle, and not read
 
 	// These exist only while Feed runs.
 	st    *counters

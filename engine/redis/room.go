@@ -27,10 +27,7 @@ func (c *client) makeRoom(cmd *command.Row) error {
 	need := c.estimate(cmd)
 	err := c.Tx.TryMakeRoom(need)
 	if err != nil && errors.Is(err, core.ErrCongested) {
-		if err = c.throttle(cmd, need); c.tier.Waits() {
-			return c.awaitStore()
-		}
-		return err
+		return c.throttle(cmd, need)
 	}
 	fits := c.admits(int64(need), err == nil)
 	if c.track != nil && !c.muted() {
