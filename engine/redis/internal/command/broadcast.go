@@ -26,3 +26,22 @@ func (c *Context) Broadcast(call ShardCall, local func() error) (replies [][]byt
 	c.Tx.Outside(func() { replies, err = gather() })
 	return replies, cmp.Or(own, err)
 }
+
+// Gather is Broadcast for a Coordinator with a merge rule. local returns the encoded reply of this shard, and the client
+// gets the merged one. The other shards reply in RESP2.
+func (c *Context) Gather(call ShardCall, local func() ([]byte, error)) error {
+	var own []byte
+	others, err := c.Broadcast(call, func() (err error) {
+		own, err = local()
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	reply := c.Cmd.Merge.Apply(append([][]byte{own}, others...))
+	if reply[0] == '-' {
+		return ReplyError(reply[1 : len(reply)-2])
+	}
+	c.W.Out = append(c.W.Out, reply...)
+	return nil
+}

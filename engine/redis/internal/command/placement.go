@@ -26,23 +26,6 @@ const (
 	Coordinator
 )
 
-// Merge is a rule that makes one reply of those of all shards. Except with OneSucceeded, any error is the result.
-type Merge uint8
-
-const (
-	AllSucceeded Merge = iota + 1 // the first reply
-	OneSucceeded                  // the first reply that is not NOTBUSY
-	Sum                           // of integers, or of those at the same position of arrays
-	LogicalAnd                    // likewise, of 0 and 1
-	Concatenate                   // of arrays, sets or maps
-	AnyNonNull                    // chosen at random
-)
-
-// responsePolicies has the rules that Redis has a tip for. Without one, clients concatenate.
-var responsePolicies = map[Merge]string{
-	AllSucceeded: "all_succeeded", OneSucceeded: "one_succeeded", Sum: "agg_sum", LogicalAnd: "agg_logical_and",
-}
-
 // RunsOn sets the placement of a row that a function has built, and returns the row.
 func (cmd *Row) RunsOn(p Placement) *Row {
 	cmd.Runs = p
@@ -61,11 +44,15 @@ func (cmd *Row) completePlacement() {
 		cmd.Runs = ThisServer
 	}
 	hasPolicy := slices.ContainsFunc(cmd.Tips, func(tip string) bool { return strings.Contains(tip, "_policy:") })
+	gathers := cmd.Runs == Coordinator && cmd.Merge != 0 && cmd.Merge != OneSucceeded // Scatter fails unless all succeed
 	switch {
-	case cmd.Merge == 0 && cmd.Runs == AllShards, cmd.Merge != 0 && cmd.Runs != AllShards && cmd.Runs != Coordinator,
-		cmd.Merge != 0 && hasPolicy, cmd.HasKeys() && cmd.Runs != KeysShard && cmd.Runs != ThisServer:
-		panic("redis: placement contradicts the merge rule, tips or keys: " + cmd.Full)
-	case cmd.Runs == Coordinator && cmd.Merge != 0:
+	case (cmd.Merge != 0) != (cmd.Runs == AllShards || gathers):
+		panic("redis: placement and merge rule contradict each other: " + cmd.Full)
+	case cmd.Merge != 0 && hasPolicy:
+		panic("redis: policy tips follow from the merge rule: " + cmd.Full)
+	case cmd.HasKeys() && cmd.Runs != KeysShard && cmd.Runs != ThisServer:
+		panic("redis: command with keys that does not run on their shard: " + cmd.Full)
+	case gathers:
 		cmd.Flags |= Callable
 	case cmd.Runs == AllShards && cmd.Flags&NoPolicyTips == 0:
 		tips := []string{"request_policy:all_shards"}

@@ -3,12 +3,10 @@
 package tags
 
 import (
-	"bytes"
-	"strconv"
-
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/internal/invalidation"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
 // Subcommands returns the rows that belong to CACHESRV.
@@ -82,26 +80,14 @@ func cmdINVALIDATE(c *command.Context) error {
 	if err != nil {
 		return err
 	}
-	call, n := command.ShardCall{Words: command.Scope("invalidate", db, tags...), BySlots: true}, int64(0)
+	call := command.ShardCall{Words: command.Scope("invalidate", db, tags...), BySlots: true}
 	if w := c.Host.(command.KeyWriter); !w.MayWriteAll(nil) {
 		call.User = w.UserName()
 	}
-	replies, err := c.Broadcast(call, func() (err error) {
-		n, err = invalidate(c, db, tags)
-		return err
+	return c.Gather(call, func() ([]byte, error) {
+		n, err := invalidate(c, db, tags)
+		return resp.AppendInt(nil, n), err
 	})
-	if err != nil {
-		return err
-	}
-	for _, reply := range replies {
-		more, err := strconv.ParseInt(string(bytes.Trim(reply, ":\r\n")), 10, 64)
-		if err != nil {
-			return command.Errorf("ERR another shard has replied %.40q", reply)
-		}
-		n += more
-	}
-	c.Integer(n)
-	return nil
 }
 
 // invalidate deletes this node's matches that the user may write to.
