@@ -4,11 +4,20 @@ package redis
 
 import (
 	"github.com/cachesrv/cachesrv/engine/internal/penalty"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/relay"
 )
 
 // Route is what a gateway has to know about a request.
 type Route = relay.Route
+
+// The values of Route.Runs and Route.Merge that a gateway has to name.
+const (
+	ThisServer  = command.ThisServer
+	AllShards   = command.AllShards
+	Coordinator = command.Coordinator
+	Concatenate = command.Concatenate
+)
 
 // LoginPenalties delays the logins from addresses whose earlier ones have failed.
 type LoginPenalties = penalty.Penalties

@@ -67,7 +67,7 @@ func (e *Engine) stopHotKeys(at time.Duration) {
 // trackHotKeys divides the cost of a command among its keys. The commands of a transaction count instead of EXEC,
 // whereas a script counts as a whole, for the keys that it declares.
 func (e *Engine) trackHotKeys(cmd *command.Row, args [][]byte, took time.Duration, reply int) {
-	if e.alert.Load()&command.AlertHotKeys == 0 || cmd == e.table.Exec || cmd.Parent != nil && cmd.Parent.Name == "hotkeys" {
+	if e.alert.Load()&command.AlertHotKeys == 0 || cmd.Flags&command.NoHotKeys != 0 {
 		return
 	}
 	cost, keys := commandCost{took, int64(wireBytes(args...) + reply)}, int64(0)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine/redis/acl"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/stat"
 )
 
@@ -95,8 +96,10 @@ func (e *Engine) countFigures() (f countFigures) {
 
 // restores returns the number of payloads that have been read.
 func (e *Engine) restores() (n int64) {
-	for _, name := range []string{"restore", "restore-asking"} {
-		n += e.totals(e.table.Original(name).ID).calls
+	for _, cmd := range e.table.All {
+		if cmd.Flags&command.Restores != 0 {
+			n += e.totals(cmd.ID).calls
+		}
 	}
 	return n
 }

@@ -25,7 +25,7 @@ func (p Passing) Slot(words [][]byte) (int, error) {
 	switch {
 	case err != nil:
 		return -1, fmt.Errorf("unknown command %q: %w", words[0], err)
-	case cmd.Name == "flushall" || cmd.Name == "flushdb" || cmd.Name == "swapdb":
+	case cmd.Flags&command.WholeDB != 0:
 		return -1, fmt.Errorf("all data was flushed or replaced (%s): restart the migration", cmd.Name)
 	}
 	return clusternode.ChangesSlot(cmd, words), nil

@@ -70,33 +70,24 @@ func (c *client) databaseClaims(r *acl.Request, cmd *command.Row) {
 	if c.multi != nil && !c.multi.Running {
 		db = c.multi.db
 	}
-	named := func(arg int) {
-		if n, ok := resp.ParseInt(r.Args[arg]); ok {
-			r.Uses(int(n), arg)
-		}
-	}
-	switch cmd.Full {
-	case "select":
-		named(1)
-	case "swapdb":
-		named(1)
-		named(2)
-	case "flushall", "cluster|flushslot", "cluster|migrateslots", "cluster|cancelslotmigrations":
+	switch {
+	case cmd.Flags&command.AllDBs != 0:
 		r.All = c.e.store.Databases()
-	case "move":
-		named(2)
+	case cmd.DBs == nil && (cmd.HasKeys() || cmd.Cats&command.CatKeyspace != 0):
 		r.Uses(db, 0)
-	case "copy":
-		r.Uses(db, 0)
-		for to := len(r.Args) - 1; to > 3; to-- { // the last one counts
-			if n, ok := resp.ParseInt(r.Args[to]); ok && command.EqualFold(r.Args[to-1], "db") {
-				r.Uses(int(n), 0)
+	}
+	for _, spec := range cmd.DBs {
+		if spec.At == 0 {
+			r.Uses(db, 0)
+		}
+		for at := spec.Last(r.Args); at > 0; at = spec.Last(r.Args[:at]) { // the last one counts
+			if n, ok := resp.ParseInt(r.Args[at]); ok {
+				if spec.Keyword != "" {
+					at = 0 // the ACL log then names the command
+				}
+				r.Uses(int(n), at)
 				break
 			}
-		}
-	default:
-		if cmd.HasKeys() || cmd.Cats&command.CatKeyspace != 0 || cmd.Full == "cluster|getkeysinslot" {
-			r.Uses(db, 0)
 		}
 	}
 }

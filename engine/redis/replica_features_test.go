@@ -6,16 +6,13 @@ import (
 	"testing"
 
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
-	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 )
 
 // A new write command must be known to the filter, or be recorded as commands that Redis 7.0 has.
 func TestStreamFilterKnowsEveryNewerWrite(t *testing.T) {
-	for _, family := range families() {
-		for _, cmd := range family.Commands {
-			if cmd.Flags&command.Write != 0 && cmd.Since >= "7.2" && replication.CommandFeature([]byte(strings.ToUpper(cmd.Name))) == 0 {
-				t.Errorf("%s (since %s) is missing from commandFeature", cmd.Name, cmd.Since)
-			}
+	for _, cmd := range command.NewTable(families()).All {
+		if cmd.Flags&command.Write != 0 && cmd.Since >= "7.2" && cmd.Needs == 0 {
+			t.Errorf("the row of %s (since %s) does not say what a replica needs", cmd.Name, cmd.Since)
 		}
 	}
 }

@@ -285,7 +285,7 @@ func (c *client) remember() {
 // attended is called behind each reply of a client that has a tracker. cmd is the command, nil if it was not run.
 func (c *client) attended(cmd *command.Row) {
 	t := c.track
-	if c.multi == nil && (cmd == nil || cmd.Parent == nil || cmd.Parent.Name != "client") {
+	if c.multi == nil && (cmd == nil || cmd.Flags&command.KeepsCaching == 0) {
 		t.caching = false
 	}
 	if most := c.e.trackers.most.Int(); most > 0 && c.entered {

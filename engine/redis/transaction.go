@@ -68,11 +68,11 @@ func (c *client) queue(cmd *command.Row) error {
 		t.roams = true
 	}
 	t.linked = t.linked || cmd.Flags&command.Linked != 0
-	t.imports = t.imports || cmd.Name == "select" || cmd.Name == "restore"
+	t.imports = t.imports || cmd.Flags&(command.Selects|command.Restores) != 0
 	if t.linked && t.imports && !c.e.cluster.On { // in a cluster, links stay within a slot
 		t.roams = true
 	}
-	if cmd.Name == "select" {
+	if cmd.Flags&command.Selects != 0 {
 		if db, err := c.DbIndex(c.Args[1], command.ErrNotInt); err == nil {
 			t.db = db
 		}

@@ -10,6 +10,7 @@ import (
 
 func Commands() []*command.Row {
 	const plain = command.Stale | command.Free
+	const shows = plain | command.Standalone
 	const alter = command.Admin | command.Stale | command.NoAsyncLoading | command.Free
 	sub := func(name string, arity int, f command.Flags, since, syntax, cost, sum string) *command.Row {
 		return &command.Row{Name: name, Arity: arity, Flags: f, Since: since, Syntax: syntax, Cost: cost, Sum: sum, Run: handler(inCluster(clusterHandlers[name]))}
@@ -23,7 +24,7 @@ func Commands() []*command.Row {
 	const nodes, slots = "O(N), N being the number of nodes", "O(N), N being the number of slots"
 	meet := sub("meet", -4, alter, "3.0.0", "ip port:int [cluster_bus_port:int]^4.0.0", "O(1)", "Connects this node to another node.")
 	meet.Past = []command.Change{{Version: "4.0.0", What: "The cluster bus port."}}
-	slotsRow := replaced(varies(sub("slots", 2, plain, "3.0.0", "", nodes, "Lists which node serves which slots.")), "7.0.0", "`CLUSTER SHARDS`")
+	slotsRow := replaced(varies(sub("slots", 2, shows, "3.0.0", "", nodes, "Lists which node serves which slots.")), "7.0.0", "`CLUSTER SHARDS`")
 	slotsRow.Past = []command.Change{{Version: "4.0.0", What: "Node IDs."}, {Version: "7.0.0", What: "Additional network metadata of the nodes."}}
 	replicate := sub("replicate", -3, alter, "3.0.0", "args:<node-id | no-one:{NO ONE}^9.0.0>", "O(1)", "Makes this node a replica of another, or an empty master.")
 	replicate.Past = []command.Change{{Version: "9.0.0", What: "`NO ONE`."}}
@@ -35,7 +36,7 @@ func Commands() []*command.Row {
 		sub("addslots", -3, alter, "3.0.0", "slot:int...", slots, "Assigns slots to this node."),
 		sub("addslotsrange", -4, alter, "7.0.0", "start-slot_end-slot:{start-slot:int end-slot:int}...", slots, "Assigns slot ranges to this node."),
 		varies(sub("bumpepoch", 2, alter, "3.0.0", "", "O(1)", "Increments the configuration epoch.")),
-		varies(sub("count-failure-reports", 3, command.Admin|command.Managed|plain, "3.0.0", "node-id", "O(N), N being the number of reports", "Counts the failure reports for a node.")),
+		varies(sub("count-failure-reports", 3, command.Admin|command.Managed|shows, "3.0.0", "node-id", "O(N), N being the number of reports", "Counts the failure reports for a node.")),
 		answers(sub("countkeysinslot", 3, plain, "3.0.0", "slot:int", "O(1)", "Counts the keys of a slot."), cmdCLUSTERCOUNTKEYSINSLOT),
 		sub("delslots", -3, alter, "3.0.0", "slot:int...", slots, "Unassigns slots from this node."),
 		sub("delslotsrange", -4, alter, "7.0.0", "start-slot_end-slot:{start-slot:int end-slot:int}...", slots, "Unassigns slot ranges from this node."),
@@ -43,29 +44,29 @@ func Commands() []*command.Row {
 		sub("flushslots", 2, alter, "3.0.0", "", "O(1)", "Unassigns all slots from this node."),
 		sub("forget", 3, alter, "3.0.0", "node-id", "O(1)", "Removes a node from the node table."),
 		getKeys,
-		sub("help", 2, command.Loading|plain, "5.0.0", "", "O(1)", "Lists the subcommands."),
-		varies(sub("info", 2, plain, "3.0.0", "", "O(1)", "Returns the state of the cluster.")),
+		sub("help", 2, command.Loading|shows, "5.0.0", "", "O(1)", "Lists the subcommands."),
+		varies(sub("info", 2, shows, "3.0.0", "", "O(1)", "Returns the state of the cluster.")),
 		answers(sub("keyslot", 3, plain, "3.0.0", "key", "O(N), N being the length of the key", "Returns the slot of a key."), cmdCLUSTERKEYSLOT).RunsOn(command.AnyNode),
 		varies(sub("links", 2, plain, "7.0.0", "", nodes, "Lists the connections to other nodes.")),
 		meet,
-		sub("myid", 2, plain, "3.0.0", "", "O(1)", "Returns this node's ID."),
-		sub("myshardid", 2, plain, "7.2.0", "", "O(1)", "Returns the ID of this node's shard."),
-		varies(sub("nodes", 2, plain, "3.0.0", "", nodes, "Describes the nodes.")),
-		varies(sub("replicas", 3, command.Admin|command.Managed|plain, "5.0.0", "node-id", nodes, "Lists a node's replicas.")),
+		sub("myid", 2, shows, "3.0.0", "", "O(1)", "Returns this node's ID."),
+		sub("myshardid", 2, shows, "7.2.0", "", "O(1)", "Returns the ID of this node's shard."),
+		varies(sub("nodes", 2, shows, "3.0.0", "", nodes, "Describes the nodes.")),
+		varies(sub("replicas", 3, command.Admin|command.Managed|shows, "5.0.0", "node-id", nodes, "Lists a node's replicas.")),
 		replicate,
 		sub("reset", -2, command.Admin|command.NoScript|plain, "3.0.0", "[hard_soft:<HARD | SOFT>]", nodes, "Resets this node's cluster state."),
 		sub("saveconfig", 2, alter, "3.0.0", "", "O(1)", "Writes the cluster's configuration to disk."),
 		sub("set-config-epoch", 3, alter, "3.0.0", "config-epoch:int", "O(1)", "Sets the configuration epoch of a new node."),
 		setslot,
-		varies(sub("shards", 2, plain, "7.0.0", "", nodes, "Lists shards with their slots and nodes.")),
-		replaced(varies(sub("slaves", 3, command.Admin|command.Managed|plain, "3.0.0", "node-id", nodes, "Lists a node's replicas.")), "5.0.0", "`CLUSTER REPLICAS`"),
+		varies(sub("shards", 2, shows, "7.0.0", "", nodes, "Lists shards with their slots and nodes.")),
+		replaced(varies(sub("slaves", 3, command.Admin|command.Managed|shows, "3.0.0", "node-id", nodes, "Lists a node's replicas.")), "5.0.0", "`CLUSTER REPLICAS`"),
 		slotsRow,
 	}
 	subs = append(append(subs, slotMoveRows()...), slotStatsRow(),
 		&command.Row{Name: "flushslot", Arity: -3, Flags: command.Write | command.Admin | command.NoAsyncLoading | command.Managed | command.AllDBs, SlotAt: 2, Cats: command.CatKeyspace, Since: "9.0.0", Syntax: "slot:int [flush-type:<ASYNC | SYNC>]",
 			Cost: "O(N), N being the number of keys in the slot", Sum: "Removes all keys of a slot.", Run: handler(inCluster(cmdCLUSTERFLUSHSLOT))})
 	one := func(name string, f command.Flags, sum string) *command.Row {
-		return &command.Row{Name: name, Arity: 1, Flags: f | command.Fast | command.Free, Cats: command.CatConnection, Group: "cluster", Since: "3.0.0", Cost: "O(1)", Sum: sum, Run: handler(inCluster(clusterHandlers[name]))}
+		return &command.Row{Name: name, Arity: 1, Flags: f | command.Fast | command.Free | command.Standalone, Cats: command.CatConnection, Group: "cluster", Since: "3.0.0", Cost: "O(1)", Sum: sum, Run: handler(inCluster(clusterHandlers[name]))}
 	}
 	return []*command.Row{
 		{Name: "cluster", Arity: -2, Group: "cluster", Since: "3.0.0", Cost: "Depends on the subcommand.", Sum: "Commands of cluster mode.", Subs: subs},
@@ -73,8 +74,8 @@ func Commands() []*command.Row {
 			Group: "cluster", Since: "9.1.0", Syntax: `cursor ["MATCH" pattern:pattern] ["COUNT" count:int] ["TYPE" type] ["SLOT" slot:int]`,
 			Cost: "O(1) per call, O(N) for a full iteration over the cluster's N keys", Sum: "Incrementally iterates over the keys of the cluster.", Run: handler(inCluster(cmdCLUSTERSCAN))},
 		one("asking", 0, "Indicates that the next command follows an ASK redirection."),
-		one("readonly", command.Loading|command.Stale, "Enables reads from a replica for this connection."),
-		one("readwrite", command.Loading|command.Stale, "Disables reads from a replica for this connection."),
+		one("readonly", command.Loading|command.Stale|command.ChoosesReads, "Enables reads from a replica for this connection."),
+		one("readwrite", command.Loading|command.Stale|command.ChoosesReads, "Disables reads from a replica for this connection."),
 	}
 }
 
@@ -88,19 +89,13 @@ var clusterHandlers = map[string]func(Request) error{
 	"set-config-epoch": cmdCLUSTERSETCONFIGEPOCH, "setslot": cmdCLUSTERSETSLOT, "shards": cmdCLUSTERSHARDS, "slaves": cmdCLUSTERREPLICAS, "slots": cmdCLUSTERSLOTS,
 }
 
-// standaloneCommands are those that a server without a cluster answers too, if cluster-nodes says what.
-var standaloneCommands = map[string]bool{
-	"asking": true, "count-failure-reports": true, "help": true, "info": true, "myid": true, "myshardid": true, "nodes": true, "readonly": true, "readwrite": true,
-	"replicas": true, "shards": true, "slaves": true, "slots": true,
-}
-
 // inCluster has a command answer with an error on servers that are no nodes.
 func inCluster(run func(Request) error) func(Request) error {
 	return func(c Request) error {
 		switch {
 		case c.node.On:
-		case c.client().FollowsRedirects() && (c.Cmd.Name == "readonly" || c.Cmd.Name == "readwrite"): // whoever follows -REDIRECT may say it without a cluster
-		case c.node.Standalone.Load() && standaloneCommands[c.Cmd.Name]:
+		case c.client().FollowsRedirects() && c.Cmd.Flags&command.ChoosesReads != 0: // whoever follows -REDIRECT may say it without a cluster
+		case c.node.Standalone.Load() && c.Cmd.Flags&command.Standalone != 0:
 			c.node.describe()
 		default:
 			return ErrNoCluster

@@ -108,11 +108,11 @@ func (c Request) NeedsMark(cmd *command.Row, r *Routes) int {
 	case err != nil || slot < 0 || !r.Up || !r.marked.Has(slot) || c.usesShardChannels(cmd):
 		return NoSlot
 	case r.ShardOf(slot) != r.Shard:
-		if c.Asking || cmd.Flags&command.Asking != 0 || cmd.Name == "migrate" {
+		if c.Asking || cmd.Flags&(command.Asking|command.Migrates) != 0 {
 			return slot
 		}
 		return NoSlot // the request is redirected to the slot's owner
-	case cmd.Name == "migrate" || len(c.Keys) == 0:
+	case cmd.Flags&command.Migrates != 0 || len(c.Keys) == 0:
 		return slot
 	case !c.Tx.TryLock(c.Keys): // the request will be retried
 		return NoSlot

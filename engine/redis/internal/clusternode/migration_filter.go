@@ -65,7 +65,7 @@ func (f *SlotFilter) command(out, raw []byte, words [][]byte) ([]byte, error) {
 	switch {
 	case cmd == nil: // REPLCONF GETACK, or another command that only replicas understand
 		return out, nil
-	case cmd.Name == "select":
+	case cmd.Flags&command.Selects != 0:
 		db, err := strconv.Atoi(string(words[1]))
 		f.db = db + 1
 		return out, err
@@ -78,7 +78,7 @@ func (f *SlotFilter) command(out, raw []byte, words [][]byte) ([]byte, error) {
 		}
 		f.sentDB = f.before
 		return out, nil
-	case cmd.Name == "flushall" || cmd.Name == "flushdb":
+	case cmd.Flags&command.WholeDB != 0:
 		return out, errFlushed
 	}
 	if slot := ChangesSlot(cmd, words); slot == NoSlot || !f.Slots.Has(slot) {
@@ -102,8 +102,8 @@ func (f *SlotFilter) add(out, raw []byte) []byte {
 
 // ChangesSlot returns the slot that a recorded command changes, or NoSlot.
 func ChangesSlot(cmd *command.Row, words [][]byte) int {
-	if cmd.Full == "cluster|flushslot" {
-		if slot, err := slotNumber(words[2]); err == nil {
+	if cmd.SlotAt > 0 {
+		if slot, err := slotNumber(words[cmd.SlotAt]); err == nil {
 			return slot
 		}
 	}

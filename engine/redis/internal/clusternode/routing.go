@@ -59,7 +59,7 @@ func (c Request) Route(cmd *command.Row, r *Routes) error {
 		out, in := r.Opened(slot, false), r.Opened(slot, true)
 		leave, come := out != nil && to == r.Shard, in != nil && (c.Asking || cmd.Flags&command.Asking != 0)
 		switch {
-		case (out != nil || in != nil) && cmd.Name == "migrate":
+		case (out != nil || in != nil) && cmd.Flags&command.Migrates != 0:
 			return nil
 		case (leave || come) && c.changesDatabase(cmd):
 			return command.ErrTryAgain
@@ -95,10 +95,9 @@ func (c Request) changesDatabase(cmd *command.Row) bool {
 	if c.node.store.Databases() == 1 {
 		return false
 	}
-	return cmd.Name == "move" || cmd.Name == "copy" && slices.ContainsFunc(c.Args[3:], func(word []byte) bool { return command.EqualFold(word, "db") }) ||
-		c.Multi != nil && slices.ContainsFunc(c.Multi.Requests, func(q command.Queued) bool {
-			return q.Cmd.Name == "select" || q.Cmd.Name == "move" || q.Cmd.Name == "copy"
-		})
+	return cmd.NamesDB(c.Args) || c.Multi != nil && slices.ContainsFunc(c.Multi.Requests, func(q command.Queued) bool {
+		return q.Cmd.Flags&command.Selects != 0 || q.Cmd.HasKeys() && len(q.Cmd.DBs) > 0
+	})
 }
 
 // usesShardChannels reports whether a request, or one in its transaction, uses shard channels, which replicas serve

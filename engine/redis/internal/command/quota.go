@@ -11,7 +11,7 @@ const keyOverhead = 32
 // can send RESTORE-ASKING, so the command alone does not show a migration.
 func (c *Context) MigratesKey(cmd *Row, args [][]byte) bool {
 	s := c.Server
-	return s.Shards != nil && (cmd.Flags&Asking != 0 || cmd.Full == "cachesrv|tag") &&
+	return s.Shards != nil && cmd.Flags&(Asking|Accompanies) != 0 &&
 		s.Shards.Imports(s.Store.Key(args[cmd.Single]).Slot())
 }
 

@@ -53,8 +53,6 @@ type Row struct {
 	ID     int    // index into the statistics
 	Single int    // position of the only key, 0 if there is not exactly one
 	ArgDoc []syntax.Argument
-
-	Access func(args [][]byte) core.ValueAccess // set by the engine if the store has a disk tier; see AccessOf
 }
 
 // Change is one entry of a command's history; Deprecation names since when a command should not be used, and what instead.
@@ -119,6 +117,8 @@ const (
 	RunsMulti    // runs the queued commands
 	KeepsCaching // CLIENT CACHING applies to the command after it
 	NoHotKeys    // HOTKEYS does not count it
+	Standalone   // a command of cluster mode that a server without it answers too, if cluster-nodes is set
+	ChoosesReads // says whether the connection reads from replicas
 	Unlimited    // a user's rate limit never refuses it, because other nodes check this one with it
 
 	// inherited are the flags that a command passes on to its subcommands.

@@ -172,14 +172,20 @@ func (t *Table) Find(name []byte) *Row {
 	}
 }
 
+// FindOriginal is Find for a name that may also be the original one of a renamed command.
+func (t *Table) FindOriginal(name []byte) *Row {
+	cmd := t.Find(name)
+	if cmd == nil && t.own != nil {
+		cmd = t.own[strings.ToLower(string(name))]
+	}
+	return cmd
+}
+
 // Recorded finds the row of a command from the append-only file or a primary. These use the original name, whatever rename-command says. The error tells why it cannot be replayed.
 func (t *Table) Recorded(words [][]byte) (*Row, error) {
 	cmd := t.private(words)
 	if cmd == nil {
-		cmd = t.Find(words[0])
-	}
-	if cmd == nil && t.own != nil {
-		cmd = t.own[strings.ToLower(string(words[0]))]
+		cmd = t.FindOriginal(words[0])
 	}
 	if cmd == nil {
 		return nil, ErrUnknown(words)

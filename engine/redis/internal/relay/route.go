@@ -22,6 +22,14 @@ type Route struct {
 	Writes   bool // it may change data or publish a message
 	Blocks   bool // it may wait for another client
 	Portable bool // without keys, its result does not depend on the node
+
+	// As in the command's row.
+	Runs        command.Placement
+	Merge       command.Merge
+	Unmergeable string
+	Idempotent  bool // it may be repeated after an error
+	NoAuth      bool // it is allowed before authentication
+	Listener    bool // it is allowed to a subscriber that speaks RESP2
 }
 
 var errDatabase error = command.ReplyError("ERR a serverless cache has only database 0")
@@ -39,7 +47,12 @@ func RouteOf(t *command.Table, args [][]byte) (Route, error) {
 			return Route{}, command.ErrUnknownSub(cmd, args[1])
 		}
 	}
-	r := Route{Name: cmd.Full, Reads: cmd.Flags&command.ReadOnly != 0}
+	r := Route{
+		Name: cmd.Full, Reads: cmd.Flags&command.ReadOnly != 0, Runs: cmd.Runs, Merge: cmd.Merge, Unmergeable: cmd.Unmergeable,
+		Idempotent: cmd.Flags&(command.ReadOnly|command.Idempotent) != 0,
+		NoAuth:     cmd.Flags&command.NoAuth != 0,
+		Listener:   cmd.Flags&command.Listener != 0,
+	}
 	if !cmd.ArityOK(len(args)) {
 		return r, command.ErrArity(cmd)
 	}
@@ -50,34 +63,19 @@ func RouteOf(t *command.Table, args [][]byte) (Route, error) {
 	}
 	var err error
 	r.Slot, err = slotOf(cmd, args)
-	r.Portable = r.Slot == NoSlot && (cmd.HasKeys() || cmd.Name == "help" || stateless(cmd.Full))
+	r.Portable = r.Slot == NoSlot && (cmd.HasKeys() || cmd.Runs == command.AnyNode)
 	return r, err
-}
-
-// stateless reports whether a command without keys has the same effect and result on every primary.
-func stateless(name string) bool {
-	switch name {
-	case "ping", "echo", "time", "lolwut", "select", "publish", "cluster|keyslot", "acl|cat", "acl|genpass", "acl|whoami",
-		"command", "command|count", "command|docs", "command|getkeys", "command|getkeysandflags", "command|info", "command|list":
-		return true
-	}
-	return false
 }
 
 func hasWord(args [][]byte, word string) bool {
 	return slices.ContainsFunc(args, func(a []byte) bool { return command.EqualFold(a, word) })
 }
 
-// changesDatabase reports whether a request names a database other than 0.
+// changesDatabase reports whether a request names a database other than 0, or is a write that needs two.
 func changesDatabase(cmd *command.Row, args [][]byte) bool {
-	switch cmd.Full {
-	case "move", "swapdb":
-		return true
-	case "select":
-		return string(args[1]) != "0"
-	case "copy":
-		for i := 3; i+1 < len(args); i++ {
-			if command.EqualFold(args[i], "db") && string(args[i+1]) != "0" {
+	for _, spec := range cmd.DBs {
+		for at := spec.Last(args); at > 0; at = spec.Last(args[:at]) {
+			if string(args[at]) != "0" || spec.Keyword == "" && cmd.Flags&command.Write != 0 {
 				return true
 			}
 		}
@@ -106,7 +104,7 @@ func slotOf(cmd *command.Row, args [][]byte) (int, error) {
 		}
 		slot = at
 	}
-	if (cmd.Full == "sort" || cmd.Full == "sort_ro") && !patternsInSlot(args[2:], slot) {
+	if cmd.Flags&command.Patterns != 0 && !patternsInSlot(args[2:], slot) {
 		return slot, command.ErrCrossSlot
 	}
 	return slot, nil

@@ -45,14 +45,14 @@ func Halts(cmd *command.Row, err error) bool {
 	case "MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN", "READONLY", "MASTERDOWN", "LOADING":
 		return true
 	}
-	return cmd != nil && cmd.Full == "multi"
+	return cmd != nil && cmd.Flags&command.OpensMulti != 0
 }
 
 // Redirected reports whether an admitted request has failed before it changed anything, because its keys are migrating.
 // A write without keys may have reached some shards.
 func Redirected(cmd *command.Row, err error) bool {
 	var to command.Redirection
-	return errors.As(err, &to) && Halts(cmd, err) && (cmd.HasKeys() || cmd.Full == "exec" || cmd.Flags&command.ReadOnly != 0)
+	return errors.As(err, &to) && Halts(cmd, err) && (cmd.HasKeys() || cmd.Flags&(command.RunsMulti|command.ReadOnly) != 0)
 }
 
 var errScriptSlot error = command.ReplyError("ERR Script attempted to access keys that do not hash to the slot of its declared keys")
@@ -63,7 +63,7 @@ func CheckScript(cmd *command.Row, args [][]byte, declared []core.Key) error {
 	switch {
 	case err != nil || slot != NoSlot && (len(declared) == 0 || slot != core.Slot(declared[0].Name)):
 		return errScriptSlot
-	case slot == NoSlot && !cmd.HasKeys() && !stateless(cmd.Full), changesDatabase(cmd, args):
+	case slot == NoSlot && !cmd.HasKeys() && cmd.Runs != command.AnyNode, changesDatabase(cmd, args):
 		return command.Errorf("ERR '%s' is not supported in the scripts of a serverless cache", cmd.Full)
 	}
 	return nil
@@ -72,8 +72,8 @@ func CheckScript(cmd *command.Row, args [][]byte, declared []core.Key) error {
 // CheckedAs returns the row whose permission a request needs. A gateway sends a client's SCAN as CLUSTERSCAN once the
 // cache is in cluster mode, which must not change who may use it.
 func (s *Session) CheckedAs(t *command.Table, cmd *command.Row) *command.Row {
-	if s.On && s.Assumed && cmd.Full == "clusterscan" {
-		return t.Original("scan")
+	if s.On && s.Assumed && cmd.StandsFor != "" {
+		return t.Original(cmd.StandsFor)
 	}
 	return cmd
 }

@@ -10,70 +10,47 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/snapshot"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
-// features is a set of stream features that Redis 7.0 does not support.
-type features uint32
+// moduleFeatures depend on a module or a data type, which the handshake of Redis and Valkey does not reveal.
+const moduleFeatures = command.FeatureSearch | command.FeatureTimeSeries | command.FeatureJSON | command.FeatureVectorSets | command.FeatureArrays |
+	command.FeatureBloom | command.FeatureRedisBloom | command.FeatureValkeyBloom | command.FeatureSketches
 
-const (
-	featurePayload11 features = 1 << iota
-	featureFieldExpiry
-	featurePayload12
-	featureHashEx
-	featureRedis8
-	featureProducers
-	featureNack
-	featureValkey9
-	featureSearch // an FT.* command in a transaction
-	featureTimeSeries
-	featureJSON
-	featureVectorSets
-	featureArrays
-	featureBloom // adding to a filter of either format
-	featureRedisBloom
-	featureValkeyBloom
-	featureSketches // Redis has them in the same module as Bloom filters; Valkey has none
-
-	allFeatures = featureSketches<<1 - 1
-
-	// moduleFeatures depend on a module or a data type, which the handshake of Redis and Valkey does not reveal.
-	moduleFeatures = featureSearch | featureTimeSeries | featureJSON | featureVectorSets | featureArrays | featureBloom | featureRedisBloom | featureValkeyBloom | featureSketches
-)
-
-// needs names the oldest servers that have one feature.
-func (f features) needs() string {
+// serversWith names the oldest servers that have one feature.
+func serversWith(f command.Feature) string {
 	switch f {
-	case featurePayload11:
+	case command.FeaturePayload11:
 		return "Redis 7.2 or Valkey"
-	case featureFieldExpiry:
+	case command.FeatureFieldExpiry:
 		return "Valkey 9, Redis 8 with repl-rdb-channel on, or Redis 7.4 with rdb-version 12 set on this server"
-	case featurePayload12:
+	case command.FeaturePayload12:
 		return "Redis 7.4"
-	case featureHashEx:
+	case command.FeatureHashEx:
 		return "Valkey 9, or Redis 8 with repl-rdb-channel on"
-	case featureRedis8:
+	case command.FeatureRedis8:
 		return "Redis 8 with repl-rdb-channel on"
-	case featureProducers:
+	case command.FeatureProducers:
 		return "Redis 8.6 with repl-rdb-channel on"
-	case featureNack:
+	case command.FeatureNack:
 		return "Redis 8.8 with repl-rdb-channel on"
-	case featureSearch:
+	case command.FeatureSearch:
 		return "a current cachesrv, because it is in a transaction"
-	case featureTimeSeries:
+	case command.FeatureTimeSeries:
 		return "Redis with its timeseries module or a current cachesrv"
-	case featureJSON:
+	case command.FeatureJSON:
 		return "a JSON module or a current cachesrv"
-	case featureVectorSets:
+	case command.FeatureVectorSets:
 		return "Redis 8 with vector sets or a current cachesrv"
-	case featureBloom:
+	case command.FeatureBloom:
 		return "a Bloom filter module or a current cachesrv"
-	case featureArrays:
+	case command.FeatureArrays:
 		return "Redis 8.8 or a current cachesrv"
-	case featureValkeyBloom:
+	case command.FeatureValkeyBloom:
 		return "Valkey with its bf module or a current cachesrv"
-	case featureRedisBloom, featureSketches:
+	case command.FeatureRedisBloom, command.FeatureSketches:
 		return "Redis with its bf module or a current cachesrv"
 	}
 	return "Valkey 9"
@@ -87,7 +64,7 @@ var (
 
 // dialect describes what may be sent to one replica.
 type dialect struct {
-	features   features
+	features   command.Feature
 	version    int  // minimum RDB version of a full sync; 0: rdb-version
 	oldStreams bool // a full sync leaves out what Redis 8.6 and 8.8 have added to streams
 }
@@ -95,36 +72,36 @@ type dialect struct {
 // dialectOf derives the dialect from the handshake. loads is an RDB version that a Redis 8 replica has loaded, or is to
 // be tested with.
 func (mgr *Manager) dialectOf(w Handshake, loads int) dialect {
-	const redis74 = featurePayload11 | featureFieldExpiry | featurePayload12
+	const redis74 = command.FeaturePayload11 | command.FeatureFieldExpiry | command.FeaturePayload12
 	setting := mgr.settings.Int("rdb-version")
 	switch {
 	case w.timed && w.modules: // cachesrv
-		return dialect{features: allFeatures}
+		return dialect{features: command.AllFeatures}
 	case w.timed: // an earlier release
-		return dialect{features: allFeatures &^ moduleFeatures}
+		return dialect{features: command.AllFeatures &^ moduleFeatures}
 	case w.valkey:
-		return dialect{features: featurePayload11 | featureFieldExpiry | featureHashEx | featureValkey9, version: rdb.Valkey}
+		return dialect{features: command.FeaturePayload11 | command.FeatureFieldExpiry | command.FeatureHashEx | command.FeatureValkey9, version: rdb.Valkey}
 	case w.versioned: // Valkey 8
-		return dialect{features: featurePayload11, version: rdb.Version, oldStreams: true}
+		return dialect{features: command.FeaturePayload11, version: rdb.Version, oldStreams: true}
 	case w.redis8:
-		d := dialect{features: redis74 | featureHashEx | featureRedis8, version: max(rdb.Newest, loads)}
+		d := dialect{features: redis74 | command.FeatureHashEx | command.FeatureRedis8, version: max(rdb.Newest, loads)}
 		if loads >= producersVersion {
-			d.features |= featureProducers
+			d.features |= command.FeatureProducers
 		}
 		if loads >= nackVersion {
-			d.features |= featureNack
+			d.features |= command.FeatureNack
 		}
 		return d
 	case w.Port == 0 && setting >= timedVersion: // a tool, not a server
-		return dialect{features: allFeatures}
+		return dialect{features: command.AllFeatures}
 	case w.Port == 0:
-		return dialect{features: allFeatures &^ featureFieldExpiry}
+		return dialect{features: command.AllFeatures &^ command.FeatureFieldExpiry}
 	case setting == timedVersion: // Redis 7 does not announce its version, so the operator has to
 		return dialect{features: redis74, oldStreams: true}
 	case setting == rdb.Valkey:
 		return dialect{version: rdb.Version, oldStreams: true}
 	case setting > rdb.Version:
-		return dialect{features: featurePayload11, oldStreams: true}
+		return dialect{features: command.FeaturePayload11, oldStreams: true}
 	}
 	return dialect{oldStreams: true}
 }
@@ -138,7 +115,7 @@ type peerNote struct {
 	loads int
 
 	// Likewise, loading a full sync with a module's values shows that a replica has the module.
-	modules features
+	modules command.Feature
 }
 
 // peerNotes maps replica addresses to their notes.
@@ -177,8 +154,8 @@ func (l *ReplicaLink) negotiate() {
 	if l.Handshake.versioned && !l.Handshake.timed {
 		l.mgr.shared.ValkeyReplicas.Store(true)
 	}
-	if l.dialect.features != allFeatures && l.Handshake.Port != 0 {
-		l.filter = &streamFilter{allowed: l.dialect.features}
+	if l.dialect.features != command.AllFeatures && l.Handshake.Port != 0 {
+		l.filter = &streamFilter{table: l.mgr.shared.Table, allowed: l.dialect.features}
 	}
 }
 
@@ -188,7 +165,7 @@ func (l *ReplicaLink) understands(piece []byte) bool {
 	if l.filter == nil {
 		return true
 	}
-	l.filter.allowed |= features(l.sentModules.Load()) // without them it fails to load, and never reads the stream
+	l.filter.allowed |= command.Feature(l.sentModules.Load()) // without them it fails to load, and never reads the stream
 	missing := l.filter.scan(piece)
 	if missing == 0 {
 		return true
@@ -198,13 +175,13 @@ func (l *ReplicaLink) understands(piece []byte) bool {
 	}
 	note := peerNote{cut: true, loads: l.note.loads, modules: l.provenModules()}
 	switch {
-	case l.Handshake.redis8 && missing == featureProducers:
+	case l.Handshake.redis8 && missing == command.FeatureProducers:
 		note.loads = producersVersion
-	case l.Handshake.redis8 && missing == featureNack:
+	case l.Handshake.redis8 && missing == command.FeatureNack:
 		note.loads = nackVersion
 	}
 	l.mgr.Primary.peers.set(l.name(), note)
-	why := fmt.Sprintf("this %s needs %s", l.filter.command(), missing.needs())
+	why := fmt.Sprintf("this %s needs %s", l.filter.command(), serversWith(missing))
 	l.mgr.log.Warn("Disconnecting a replica that may not understand a write. It needs a full sync", "replica", l.name(), "reason", why)
 	l.conn.Kill(why)
 	return false
@@ -212,11 +189,11 @@ func (l *ReplicaLink) understands(piece []byte) bool {
 
 // provenModules returns the modules whose values the replica has loaded. A full sync without such values proves nothing,
 // for example if the key that caused it is gone by then.
-func (l *ReplicaLink) provenModules() features {
+func (l *ReplicaLink) provenModules() command.Feature {
 	if l.ackCount.Load() == 0 {
 		return l.note.modules
 	}
-	return l.note.modules | features(l.sentModules.Load())
+	return l.note.modules | command.Feature(l.sentModules.Load())
 }
 
 func (d dialect) format() snapshot.Format {

@@ -3,7 +3,6 @@
 package replication
 
 import (
-	"bytes"
 	"encoding/binary"
 
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
@@ -13,8 +12,9 @@ import (
 // streamFilter reads the stream in pieces of any size, starting between two commands. It keeps only a few bytes of each
 // word, so a large command costs no memory.
 type streamFilter struct {
-	allowed features
-	missing features // the first required feature that is not allowed
+	table   *command.Table
+	allowed command.Feature
+	missing command.Feature // the first required feature that is not allowed
 
 	mark   byte  // '*' or '$' within the line that gives a count
 	number int64 // that count
@@ -23,10 +23,11 @@ type streamFilter struct {
 	index  int   // of the current word in its command
 
 	name, word shortWord
-	head       shortWord // the start of a RESTORE payload, whose end is in word
-	options    bool      // the word may be an option of XADD, XTRIM or BF.INSERT
-	operand    bool      // it is the value of one
-	inMulti    bool      // the command is part of a transaction
+	head       shortWord       // the start of a RESTORE payload, whose end is in word
+	flags      command.Flags   // of the command
+	options    command.Feature // what the word may require as an option of XADD, XTRIM or BF.INSERT
+	operand    bool            // it is the value of one
+	inMulti    bool            // the command is part of a transaction
 }
 
 // shortWord is the start of a word, in upper case unless it is binary.
@@ -42,7 +43,7 @@ func (s *streamFilter) command() string { return string(s.name.text()) }
 
 // scan reads the next piece. It returns the first feature that is needed and not allowed, no later than in the piece
 // that completes the command; from then on it always returns that.
-func (s *streamFilter) scan(b []byte) features {
+func (s *streamFilter) scan(b []byte) command.Feature {
 	for len(b) > 0 && s.missing == 0 {
 		if s.left == 0 {
 			s.header(b[0])
@@ -83,12 +84,10 @@ func (s *streamFilter) header(c byte) {
 	}
 }
 
-func (s *streamFilter) inPayload() bool {
-	return s.index == 3 && (string(s.name.text()) == "RESTORE" || string(s.name.text()) == "RESTORE-ASKING")
-}
+func (s *streamFilter) inPayload() bool { return s.index == 3 && s.flags&command.Restores != 0 }
 
 // needed returns the feature that the word just completed requires, or 0.
-func (s *streamFilter) needed() features {
+func (s *streamFilter) needed() command.Feature {
 	word := s.word.text()
 	if s.inPayload() {
 		if len(word) < rdb.FootBytes {
@@ -98,11 +97,11 @@ func (s *streamFilter) needed() features {
 			return moduleFeature(module.Name)
 		}
 		if rdb.Kind(s.head.bytes[0]) == rdb.KindArray { // its version is that of the array, not a further requirement
-			return featureArrays
+			return command.FeatureArrays
 		}
 		return payloadFeature(int(binary.LittleEndian.Uint16(word)))
 	}
-	if s.index > 0 && !s.options {
+	if s.index > 0 && s.options == 0 {
 		return 0
 	}
 	for i, c := range word {
@@ -112,139 +111,109 @@ func (s *streamFilter) needed() features {
 	}
 	switch s.index {
 	case 0:
-		s.name, s.options, s.operand = s.word, string(word) == "XADD" || string(word) == "XTRIM" || string(word) == "BF.INSERT", false
-		return CommandFeature(word) | s.transactionFeature(word)
+		return s.begin(word)
 	case 1: // the key
 		return 0
 	}
-	if string(s.name.text()) == "BF.INSERT" {
+	if s.options&command.FeatureRedisBloom != 0 {
 		return s.bloomOption(word)
 	}
 	return s.option(word)
 }
 
 // bloomOption reads a word of BF.INSERT, which is replicated only if it creates a filter. Its options show the format.
-func (s *streamFilter) bloomOption(word []byte) features {
+func (s *streamFilter) bloomOption(word []byte) command.Feature {
 	switch string(word) {
 	case "SEED", "TIGHTENING":
-		s.options = false
-		return featureValkeyBloom
+		s.options = 0
+		return command.FeatureValkeyBloom
 	case "ITEMS":
-		s.options = false
-		return featureRedisBloom
+		s.options = 0
+		return command.FeatureRedisBloom
 	}
 	return 0
 }
 
-// transactionFeature follows MULTI and EXEC. A replica may skip an FT.* command, which changes no keys, but an unknown
-// command in a transaction makes it discard the other writes too.
-func (s *streamFilter) transactionFeature(name []byte) features {
-	switch {
-	case string(name) == "MULTI" || string(name) == "EXEC":
-		s.inMulti = string(name) == "MULTI"
-	case s.inMulti && bytes.HasPrefix(name, []byte("FT.")):
-		return featureSearch
+// begin looks a command up, and returns the feature that it requires. A replica may skip an FT.* command, which changes
+// no keys, but an unknown command in a transaction makes it discard the other writes too.
+func (s *streamFilter) begin(name []byte) (f command.Feature) {
+	s.name, s.flags, s.options, s.operand = s.word, 0, 0, false
+	if cmd := s.table.FindOriginal(name); cmd != nil {
+		f, s.flags, s.options = cmd.Needs, cmd.Flags, cmd.MayNeed
+	} else {
+		f = s.table.ModuleFeature(name)
 	}
-	return 0
+	if s.flags&(command.OpensMulti|command.RunsMulti) != 0 {
+		s.inMulti = s.flags&command.OpensMulti != 0
+	}
+	if !s.inMulti {
+		f &^= command.FeatureSearch
+	}
+	return f
 }
 
 // option reads a word of XADD or XTRIM that may be an option.
-func (s *streamFilter) option(word []byte) features {
+func (s *streamFilter) option(word []byte) command.Feature {
 	switch string(word) {
 	case "IDMP", "IDMPAUTO":
-		s.options = false
-		return featureProducers
+		s.options = 0
+		return command.FeatureProducers
 	case "KEEPREF", "DELREF", "ACKED":
-		return featureRedis8
+		return command.FeatureRedis8
 	case "MAXLEN", "MINID", "LIMIT", "=", "~":
 		s.operand = true
 	case "NOMKSTREAM":
 	default: // unless it is an operand, the ID; fields follow
-		s.options, s.operand = s.operand, false
-	}
-	return 0
-}
-
-// CommandFeature returns the feature that a command requires. It covers the commands that this server records, and
-// those that it forwards unchanged from a Redis or Valkey primary.
-func CommandFeature(name []byte) features {
-	switch string(name) {
-	case "HEXPIRE", "HEXPIREAT", "HPEXPIRE", "HPEXPIREAT", "HPERSIST":
-		return featureFieldExpiry
-	case "HSETEX", "HGETEX", "HGETDEL":
-		return featureHashEx
-	case "XDELEX", "XACKDEL", "DELEX", "MSETEX":
-		return featureRedis8
-	case "XCFGSET", "XIDMPRECORD":
-		return featureProducers
-	case "XNACK", "INCREX":
-		return featureNack
-	case "DELIFEQ":
-		return featureValkey9
-	case "ARSET", "ARMSET", "ARINSERT", "ARRING", "ARSEEK", "ARDEL", "ARDELRANGE":
-		return featureArrays
-	case "BF.RESERVE", "BF.LOADCHUNK":
-		return featureRedisBloom
-	case "BF.LOAD":
-		return featureValkeyBloom
-	case "VADD", "VREM", "VSETATTR":
-		return featureVectorSets
-	}
-	switch prefix, _, _ := bytes.Cut(name, []byte(".")); string(prefix) {
-	case "TS":
-		return featureTimeSeries
-	case "JSON":
-		return featureJSON
-	case "BF":
-		return featureBloom
-	case "CF", "CMS", "TOPK", "TDIGEST":
-		return featureSketches
+		if !s.operand {
+			s.options = 0
+		}
+		s.operand = false
 	}
 	return 0
 }
 
 // moduleFeature returns the feature that a value of a module type requires.
-func moduleFeature(name string) features {
+func moduleFeature(name string) command.Feature {
 	switch name {
 	case "TSDB-TYPE":
-		return featureTimeSeries
+		return command.FeatureTimeSeries
 	case "ReJSON-RL":
-		return featureJSON
+		return command.FeatureJSON
 	case "array":
-		return featureArrays
+		return command.FeatureArrays
 	case "MBbloom--":
-		return featureRedisBloom
+		return command.FeatureRedisBloom
 	case "bloomfltr":
-		return featureValkeyBloom
+		return command.FeatureValkeyBloom
 	case "vectorset":
-		return featureVectorSets
+		return command.FeatureVectorSets
 	case "MBbloomCF", "CMSk-TYPE", "TopK-TYPE", "TDIS-TYPE":
-		return featureSketches
+		return command.FeatureSketches
 	}
 	return 0
 }
 
 // provenBy returns the features that a replica has if it can load a value of a type.
-func provenBy(name string) features {
+func provenBy(name string) command.Feature {
 	f := moduleFeature(name)
-	if f&(featureRedisBloom|featureValkeyBloom) != 0 {
-		f |= featureBloom
+	if f&(command.FeatureRedisBloom|command.FeatureValkeyBloom) != 0 {
+		f |= command.FeatureBloom
 	}
 	return f
 }
 
-func payloadFeature(version int) features {
+func payloadFeature(version int) command.Feature {
 	switch {
 	case version >= rdb.Valkey:
-		return featureValkey9
+		return command.FeatureValkey9
 	case version >= nackVersion:
-		return featureNack
+		return command.FeatureNack
 	case version == producersVersion:
-		return featureProducers
+		return command.FeatureProducers
 	case version == rdb.Newest:
-		return featurePayload12
+		return command.FeaturePayload12
 	case version > rdb.Version:
-		return featurePayload11
+		return command.FeaturePayload11
 	}
 	return 0
 }

@@ -312,12 +312,12 @@ func (l *ReplicaLink) checkTimeout(timeout time.Duration) {
 
 // ignoresExpiry reports whether the data has hash fields with a TTL, which the replica does not appear to support.
 func (l *ReplicaLink) ignoresExpiry() bool {
-	return l.dialect.features&featureFieldExpiry == 0 && l.mgr.store.AnyTimed()
+	return l.dialect.features&command.FeatureFieldExpiry == 0 && l.mgr.store.AnyTimed()
 }
 
 // refuseTimed disconnects a replica that would diverge because it lacks hash field expiration.
 func (l *ReplicaLink) refuseTimed() {
-	l.mgr.log.Error("Cannot replicate to a replica that does not announce support for hash field expiration, which the data uses", "replica", l.name(), "needs", featureFieldExpiry.needs())
+	l.mgr.log.Error("Cannot replicate to a replica that does not announce support for hash field expiration, which the data uses", "replica", l.name(), "needs", serversWith(command.FeatureFieldExpiry))
 	l.conn.Kill("hash field expiration is not supported")
 }
 

@@ -9,8 +9,32 @@ import (
 
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/changelog"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/arrays"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/bloom"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/ft"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/generic"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/hashes"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/json"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/streams"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/strs"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/tdigest"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/timeseries"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/vsets"
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
+
+// filterTable has the families that the tests use. The real rows of MULTI and EXEC are in a package that imports this one.
+func filterTable() *command.Table {
+	row := func(name string, f command.Flags) *command.Row {
+		return &command.Row{Name: name, Arity: 1, Flags: f, Run: func(*command.Context) error { return nil }, Group: "transactions", Since: "1.2.0", Sum: name}
+	}
+	return command.NewTable([]command.Family{
+		{Commands: []*command.Row{row("multi", command.OpensMulti), row("exec", command.RunsMulti)}},
+		arrays.Family(), bloom.Family(), ft.Family(), generic.Family(), hashes.Family(), json.Family(),
+		streams.Family(), strs.Family(), tdigest.Family(), timeseries.Family(), vsets.Family(),
+	})
+}
 
 func TestStreamFilterFindsWhatAReplicaLacks(t *testing.T) {
 	payload := func(kind rdb.Kind) string { return string(rdb.Payload(kind, []byte(strings.Repeat("$*\r\n", 20)))) }
@@ -22,39 +46,41 @@ func TestStreamFilterFindsWhatAReplicaLacks(t *testing.T) {
 		w.Foot()
 		return string(w.Out)
 	}
+	table := filterTable()
 	before := request("SET", "XNACK", "*1\r\n$5\r\nXNACK\r\n") + "\n" + request("PING")
 	for _, c := range []struct {
 		words []string
-		want  features
+		want  command.Feature
 	}{
 		{[]string{"SET", "k", ""}, 0},
-		{[]string{"hpexpireat", "k", "1", "FIELDS", "1", "f"}, featureFieldExpiry},
-		{[]string{"HSETEX", "k", "KEEPTTL", "FIELDS", "1", "f", "v"}, featureHashEx},
+		{[]string{"hpexpireat", "k", "1", "FIELDS", "1", "f"}, command.FeatureFieldExpiry},
+		{[]string{"HSETEX", "k", "KEEPTTL", "FIELDS", "1", "f", "v"}, command.FeatureHashEx},
 		{[]string{"XADD", "IDMP", "1-1", "IDMP", "IDMP"}, 0},
 		{[]string{"XADD", "k", "MAXLEN", "=", "5", "1-1", "ACKED", "v"}, 0},
-		{[]string{"XADD", "k", "NOMKSTREAM", "IDMP", "p", "m", "1-1", "f", "v"}, featureProducers},
-		{[]string{"xadd", "k", "MAXLEN", "~", "5", "LIMIT", "9", "idmpauto", "p", "1-1", "f", "v"}, featureProducers},
-		{[]string{"XTRIM", "k", "MINID", "=", "1-1", "DELREF"}, featureRedis8},
-		{[]string{"json.numincrby", "k", "$", "1"}, featureJSON},
-		{[]string{"vadd", "k", "VALUES", "1", "1", "a"}, featureVectorSets},
-		{[]string{"bf.add", "k", "a"}, featureBloom},
-		{[]string{"TDIGEST.CDF", "k", "0"}, featureSketches},
-		{[]string{"XNACK", "k", "g", "FAIL", "IDS", "1", "1-1"}, featureNack},
+		{[]string{"XADD", "k", "NOMKSTREAM", "IDMP", "p", "m", "1-1", "f", "v"}, command.FeatureProducers},
+		{[]string{"xadd", "k", "MAXLEN", "~", "5", "LIMIT", "9", "idmpauto", "p", "1-1", "f", "v"}, command.FeatureProducers},
+		{[]string{"XTRIM", "k", "MINID", "=", "1-1", "DELREF"}, command.FeatureRedis8},
+		{[]string{"json.numincrby", "k", "$", "1"}, command.FeatureJSON},
+		{[]string{"vadd", "k", "VALUES", "1", "1", "a"}, command.FeatureVectorSets},
+		{[]string{"bf.add", "k", "a"}, command.FeatureBloom},
+		{[]string{"TDIGEST.CDF", "k", "0"}, command.FeatureSketches},
+		{[]string{"TS.LATER", "k"}, command.FeatureTimeSeries},
+		{[]string{"XNACK", "k", "g", "FAIL", "IDS", "1", "1-1"}, command.FeatureNack},
 		{[]string{"RESTORE", "k", "0", payload(rdb.KindHash), "REPLACE"}, 0},
-		{[]string{"RESTORE", "k", "0", module("ReJSON-RL")}, featureJSON},
-		{[]string{"RESTORE", "k", "0", module("bloomfltr"), "REPLACE"}, featureValkeyBloom},
-		{[]string{"RESTORE", "k", "0", module("MBbloom--")}, featureRedisBloom},
-		{[]string{"BF.RESERVE", "k", "0.1", "10"}, featureRedisBloom},
-		{[]string{"arring", "k", "5", "v"}, featureArrays},
-		{[]string{"RESTORE", "k", "0", payload(rdb.KindArray)}, featureArrays},
-		{[]string{"RESTORE-ASKING", "k", "0", module("TDIS-TYPE")}, featureSketches},
-		{[]string{"RESTORE", "k", "0", payload(rdb.KindHashTTL)}, featurePayload12},
-		{[]string{"restore-asking", "k", "0", payload(rdb.KindHashValkey)}, featureValkey9},
-		{[]string{"RESTORE", "k", "0", payload(rdb.KindStream4)}, featureProducers},
+		{[]string{"RESTORE", "k", "0", module("ReJSON-RL")}, command.FeatureJSON},
+		{[]string{"RESTORE", "k", "0", module("bloomfltr"), "REPLACE"}, command.FeatureValkeyBloom},
+		{[]string{"RESTORE", "k", "0", module("MBbloom--")}, command.FeatureRedisBloom},
+		{[]string{"BF.RESERVE", "k", "0.1", "10"}, command.FeatureRedisBloom},
+		{[]string{"arring", "k", "5", "v"}, command.FeatureArrays},
+		{[]string{"RESTORE", "k", "0", payload(rdb.KindArray)}, command.FeatureArrays},
+		{[]string{"RESTORE-ASKING", "k", "0", module("TDIS-TYPE")}, command.FeatureSketches},
+		{[]string{"RESTORE", "k", "0", payload(rdb.KindHashTTL)}, command.FeaturePayload12},
+		{[]string{"restore-asking", "k", "0", payload(rdb.KindHashValkey)}, command.FeatureValkey9},
+		{[]string{"RESTORE", "k", "0", payload(rdb.KindStream4)}, command.FeatureProducers},
 	} {
 		stream := []byte(before + request(c.words...))
 		for size := 1; size <= len(stream); size++ {
-			s, got := streamFilter{}, features(0)
+			s, got := streamFilter{table: table}, command.Feature(0)
 			for rest := stream; len(rest) > 0; rest = rest[min(size, len(rest)):] {
 				got = s.scan(rest[:min(size, len(rest))])
 			}
@@ -62,19 +88,19 @@ func TestStreamFilterFindsWhatAReplicaLacks(t *testing.T) {
 				t.Fatalf("%q in pieces of %d: %b, want %b", c.words, size, got, c.want)
 			}
 		}
-		if s := (streamFilter{allowed: c.want}); s.scan(stream) != 0 {
+		if s := (streamFilter{table: table, allowed: c.want}); s.scan(stream) != 0 {
 			t.Errorf("%q is refused although it is allowed", c.words)
 		}
 	}
 }
 
 func TestIndexChangesAreFilteredOnlyInTransactions(t *testing.T) {
-	var s streamFilter
+	s := streamFilter{table: filterTable()}
 	create := request("FT._CREATEIFNX", "i", "SCHEMA", "a", "TAG")
 	if got := s.scan([]byte(request("MULTI") + request("DEL", "k") + request("EXEC") + create)); got != 0 {
 		t.Errorf("outside of a transaction: %b", got)
 	}
-	if got := s.scan([]byte(request("multi") + create)); got != featureSearch {
+	if got := s.scan([]byte(request("multi") + create)); got != command.FeatureSearch {
 		t.Errorf("in a transaction: %b", got)
 	}
 }
@@ -82,8 +108,9 @@ func TestIndexChangesAreFilteredOnlyInTransactions(t *testing.T) {
 // FuzzStreamFilter checks that the result does not depend on where the stream is cut.
 func FuzzStreamFilter(f *testing.F) {
 	f.Add([]byte(request("XADD", "k", "IDMP", "p", "m")+request("RESTORE", "k", "0", "0123456789abc")), uint(7))
+	table := filterTable()
 	f.Fuzz(func(t *testing.T, stream []byte, cut uint) {
-		var whole, parts streamFilter
+		whole, parts := streamFilter{table: table}, streamFilter{table: table}
 		cut %= uint(len(stream) + 1)
 		parts.scan(stream[:cut])
 		if a, b := whole.scan(stream), parts.scan(stream[cut:]); a != b {

@@ -85,7 +85,7 @@ func (s *Session) Admit(ls *Limits, r Request, clock func() time.Duration) (dela
 // neverRefused reports a command on whose effect the rest of a pipeline relies, such as SELECT or MULTI, or by which
 // other nodes check this one.
 func neverRefused(cmd *command.Row) bool {
-	return cmd.Cats&(command.CatConnection|command.CatTransaction) != 0 && cmd.Full != "exec" || cmd.Full == "info"
+	return cmd.Cats&(command.CatConnection|command.CatTransaction) != 0 && cmd.Flags&command.RunsMulti == 0 || cmd.Flags&command.Unlimited != 0
 }
 
 // check applies the limits that are not rates.
