@@ -19,6 +19,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/changelog"
+	"github.com/cachesrv/cachesrv/internal/replies"
 	"github.com/cachesrv/cachesrv/service/internal/machine"
 )
 
@@ -45,7 +46,7 @@ type link struct {
 	closed atomic.Bool
 
 	in      readBuffer // the pump's, if there is one
-	scanner frameScanner
+	scanner replies.Scanner
 	frames  chan []byte // the replies that the pump has read; nil without a pump
 	done    chan struct{}
 
@@ -152,7 +153,7 @@ func (l *link) exchange(commands ...[]byte) (reply []byte, err error) {
 func (l *link) readFrame() ([]byte, error) {
 	for {
 		in := l.in.bytes()
-		if n, err := l.scanner.next(in); err != nil || n > 0 {
+		if n, err := l.scanner.Next(in); err != nil || n > 0 {
 			l.in.consume(n)
 			return in[:n], err
 		}

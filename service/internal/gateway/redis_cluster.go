@@ -44,40 +44,59 @@ func (s *redisSession) endpoint() string {
 	return settings.Endpoint
 }
 
-// CLUSTER SLOTS | SHARDS | NODES | INFO | MYID | MYSHARDID | KEYSLOT key, and ROLE
-func cmdCLUSTER(s *redisSession, args [][]byte) error {
-	nodes, self := s.c.g.settings.Load().publicNodes(), publicID(s.endpoint())
-	var b []byte
-	switch s.route.Name {
-	case "cluster|slots":
-		b = appendAllSlots(resp.AppendArray(resp.AppendArray(b, 1), 2+len(nodes)))
-		for _, n := range nodes {
-			b = resp.AppendInt(resp.AppendBulkString(resp.AppendArray(b, 4), n.host), int64(n.port))
-			b = resp.AppendMap(resp.AppendBulkString(b, n.id), s.v3, 0)
-		}
-	case "cluster|shards":
-		b = appendShards(b, s.v3, nodes)
-	case "cluster|nodes":
-		b = resp.AppendVerbatim(b, s.v3, "txt", describeNodes(nodes, self))
-	case "cluster|info":
-		b = resp.AppendVerbatim(b, s.v3, "txt", fmt.Sprintf("cluster_state:ok\r\ncluster_slots_assigned:%[1]d\r\ncluster_slots_ok:%[1]d\r\n"+
-			"cluster_slots_pfail:0\r\ncluster_slots_fail:0\r\ncluster_known_nodes:%d\r\ncluster_size:1\r\ncluster_current_epoch:1\r\ncluster_my_epoch:1\r\n",
-			core.SlotCount, len(nodes)))
-	case "cluster|myid":
-		b = resp.AppendBulkString(b, self)
-	case "cluster|myshardid":
-		b = resp.AppendBulkString(b, publicID(nodes[0].id))
-	case "cluster|keyslot":
-		b = resp.AppendInt(b, int64(core.Slot(args[2])))
-	case "role":
-		if self == nodes[0].id {
-			b = resp.AppendArray(resp.AppendInt(resp.AppendBulkString(resp.AppendArray(b, 3), "master"), 0), 0)
-			break
-		}
-		b = resp.AppendBulkString(resp.AppendBulkString(resp.AppendArray(b, 5), "slave"), nodes[0].host)
-		b = resp.AppendInt(resp.AppendBulkString(resp.AppendInt(b, int64(nodes[0].port)), "connected"), 0)
+func (s *redisSession) publicNodes() []publicNode { return s.c.g.settings.Load().publicNodes() }
+
+// CLUSTER SLOTS
+func cmdCLUSTERSLOTS(s *redisSession, _ [][]byte) error {
+	nodes := s.publicNodes()
+	b := appendAllSlots(resp.AppendArray(resp.AppendArray(nil, 1), 2+len(nodes)))
+	for _, n := range nodes {
+		b = resp.AppendInt(resp.AppendBulkString(resp.AppendArray(b, 4), n.host), int64(n.port))
+		b = resp.AppendMap(resp.AppendBulkString(b, n.id), s.v3, 0)
 	}
 	return s.answer(b)
+}
+
+// CLUSTER SHARDS
+func cmdCLUSTERSHARDS(s *redisSession, _ [][]byte) error {
+	return s.answer(appendShards(nil, s.v3, s.publicNodes()))
+}
+
+// CLUSTER NODES
+func cmdCLUSTERNODES(s *redisSession, _ [][]byte) error {
+	return s.answer(resp.AppendVerbatim(nil, s.v3, "txt", describeNodes(s.publicNodes(), publicID(s.endpoint()))))
+}
+
+// CLUSTER INFO
+func cmdCLUSTERINFO(s *redisSession, _ [][]byte) error {
+	return s.answer(resp.AppendVerbatim(nil, s.v3, "txt", fmt.Sprintf("cluster_state:ok\r\ncluster_slots_assigned:%[1]d\r\ncluster_slots_ok:%[1]d\r\n"+
+		"cluster_slots_pfail:0\r\ncluster_slots_fail:0\r\ncluster_known_nodes:%d\r\ncluster_size:1\r\ncluster_current_epoch:1\r\ncluster_my_epoch:1\r\n",
+		core.SlotCount, len(s.publicNodes()))))
+}
+
+// CLUSTER MYID
+func cmdCLUSTERMYID(s *redisSession, _ [][]byte) error {
+	return s.answer(resp.AppendBulkString(nil, publicID(s.endpoint())))
+}
+
+// CLUSTER MYSHARDID
+func cmdCLUSTERMYSHARDID(s *redisSession, _ [][]byte) error {
+	return s.answer(resp.AppendBulkString(nil, publicID(s.publicNodes()[0].id)))
+}
+
+// CLUSTER KEYSLOT key
+func cmdCLUSTERKEYSLOT(s *redisSession, args [][]byte) error {
+	return s.answer(resp.AppendInt(nil, int64(core.Slot(args[2]))))
+}
+
+// ROLE
+func cmdROLE(s *redisSession, _ [][]byte) error {
+	primary := s.publicNodes()[0]
+	if publicID(s.endpoint()) == primary.id {
+		return s.answer(resp.AppendArray(resp.AppendInt(resp.AppendBulkString(resp.AppendArray(nil, 3), "master"), 0), 0))
+	}
+	b := resp.AppendBulkString(resp.AppendBulkString(resp.AppendArray(nil, 5), "slave"), primary.host)
+	return s.answer(resp.AppendInt(resp.AppendBulkString(resp.AppendInt(b, int64(primary.port)), "connected"), 0))
 }
 
 func appendAllSlots(b []byte) []byte { return resp.AppendInt(resp.AppendInt(b, 0), core.SlotCount-1) }

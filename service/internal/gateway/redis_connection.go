@@ -195,7 +195,7 @@ func (s *redisSession) hello() error {
 	var fields []byte
 	count := 0
 	for i := 0; i+1 < len(node.Elements); i += 2 {
-		name, value := node.Elements[i], node.Elements[i+1].raw
+		name, value := node.Elements[i], node.Elements[i+1].Raw
 		switch string(name.Text) {
 		case "id":
 			value = resp.AppendInt(nil, int64(s.c.id))
@@ -208,7 +208,7 @@ func (s *redisSession) hello() error {
 		case "availability_zone":
 			continue
 		}
-		fields, count = append(append(fields, name.raw...), value...), count+1
+		fields, count = append(append(fields, name.Raw...), value...), count+1
 	}
 	return s.answer(append(resp.AppendMap(nil, s.v3, count), fields...))
 }
@@ -246,47 +246,62 @@ func cmdRESET(s *redisSession, _ [][]byte) error {
 	return s.answer(resp.AppendStatus(nil, "RESET"))
 }
 
-// READONLY, READWRITE
-func cmdREADONLY(s *redisSession, _ [][]byte) error {
+// READONLY
+func cmdREADONLY(s *redisSession, _ [][]byte) error { return s.setReadOnly(true) }
+
+// READWRITE
+func cmdREADWRITE(s *redisSession, _ [][]byte) error { return s.setReadOnly(false) }
+
+func (s *redisSession) setReadOnly(on bool) error {
 	s.run()
-	s.readOnly = s.route.Name == "readonly"
+	s.readOnly = on
 	s.chooseReadSource()
 	return s.answer(replyOK)
 }
 
-// CLIENT ID | GETNAME | SETNAME name | SETINFO attribute value | INFO
-func cmdCLIENT(s *redisSession, args [][]byte) error {
-	switch s.route.Name {
-	case "client|id":
-		return s.answer(resp.AppendInt(nil, int64(s.c.id)))
-	case "client|getname":
-		if s.name == "" {
-			return s.answer(resp.AppendNull(nil, s.v3))
-		}
-		return s.answer(resp.AppendBulkString(nil, s.name))
-	case "client|setname":
-		if !printable(args[2]) {
-			return errClientName
-		}
-		s.name = string(args[2])
-	case "client|setinfo":
-		field := map[string]*string{"lib-name": &s.lib, "lib-ver": &s.libVersion}[strings.ToLower(string(args[2]))]
-		if field == nil {
-			return replyError(fmt.Sprintf("ERR Unrecognized option '%.128s'", args[2]))
-		}
-		if !printable(args[3]) {
-			return replyError(fmt.Sprintf("ERR %s cannot contain spaces, newlines or special characters.", args[2]))
-		}
-		*field = string(args[3])
-	default:
-		protocol := 2
-		if s.v3 {
-			protocol = 3
-		}
-		return s.answer(resp.AppendVerbatim(nil, s.v3, "txt", fmt.Sprintf(
-			"id=%d addr=%s laddr=%s name=%s age=%d idle=0 flags=N db=0 sub=%d psub=%d ssub=%d multi=-1 cmd=client|info user=%s resp=%d lib-name=%s lib-ver=%s\n",
-			s.c.id, s.c.peer, s.endpoint(), s.name, int64(time.Since(s.created).Seconds()), len(s.subscriptions.links[toChannel]),
-			len(s.subscriptions.links[toPattern]), len(s.subscriptions.links[toShardChannel]), s.login.user, protocol, s.lib, s.libVersion)))
+// CLIENT ID
+func cmdCLIENTID(s *redisSession, _ [][]byte) error {
+	return s.answer(resp.AppendInt(nil, int64(s.c.id)))
+}
+
+// CLIENT GETNAME
+func cmdCLIENTGETNAME(s *redisSession, _ [][]byte) error {
+	if s.name == "" {
+		return s.answer(resp.AppendNull(nil, s.v3))
 	}
+	return s.answer(resp.AppendBulkString(nil, s.name))
+}
+
+// CLIENT SETNAME name
+func cmdCLIENTSETNAME(s *redisSession, args [][]byte) error {
+	if !printable(args[2]) {
+		return errClientName
+	}
+	s.name = string(args[2])
 	return s.answer(replyOK)
+}
+
+// CLIENT SETINFO attribute value
+func cmdCLIENTSETINFO(s *redisSession, args [][]byte) error {
+	field := map[string]*string{"lib-name": &s.lib, "lib-ver": &s.libVersion}[strings.ToLower(string(args[2]))]
+	if field == nil {
+		return replyError(fmt.Sprintf("ERR Unrecognized option '%.128s'", args[2]))
+	}
+	if !printable(args[3]) {
+		return replyError(fmt.Sprintf("ERR %s cannot contain spaces, newlines or special characters.", args[2]))
+	}
+	*field = string(args[3])
+	return s.answer(replyOK)
+}
+
+// CLIENT INFO
+func cmdCLIENTINFO(s *redisSession, _ [][]byte) error {
+	protocol := 2
+	if s.v3 {
+		protocol = 3
+	}
+	return s.answer(resp.AppendVerbatim(nil, s.v3, "txt", fmt.Sprintf(
+		"id=%d addr=%s laddr=%s name=%s age=%d idle=0 flags=N db=0 sub=%d psub=%d ssub=%d multi=-1 cmd=client|info user=%s resp=%d lib-name=%s lib-ver=%s\n",
+		s.c.id, s.c.peer, s.endpoint(), s.name, int64(time.Since(s.created).Seconds()), len(s.subscriptions.links[toChannel]),
+		len(s.subscriptions.links[toPattern]), len(s.subscriptions.links[toShardChannel]), s.login.user, protocol, s.lib, s.libVersion)))
 }

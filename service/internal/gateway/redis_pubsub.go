@@ -8,13 +8,13 @@ import (
 	"bytes"
 	"maps"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/changelog"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
+	"github.com/cachesrv/cachesrv/internal/replies"
 )
 
 // The kinds of subscription.
@@ -51,32 +51,32 @@ func (s *subscriptions) count(kind int) int {
 // cover only that link.
 func (s *subscriptions) receiver(c *Client, v3 bool) func(*link, []byte) {
 	return func(l *link, frame []byte) {
-		list, _ := readHeader(frame)
-		first, _ := readHeader(frame[list.size:])
+		list, _ := replies.ReadHeader(frame)
+		first, _ := replies.ReadHeader(frame[list.Size:])
 		switch {
-		case bytes.HasSuffix(first.text, []byte("message")):
+		case bytes.HasSuffix(first.Text, []byte("message")):
 			if !v3 {
 				frame[0] = '*'
 			}
 			c.g.meter.charged.Add(int64(max(len(frame), ecpuBytes)))
 			c.push(l, frame)
-		case string(first.text) == "sunsubscribe" && !l.leaving.Load():
+		case string(first.Text) == "sunsubscribe" && !l.leaving.Load():
 			s.moved.Store(true)
 			c.wake()
 		}
 	}
 }
 
-func allowedWhileSubscribed(name string) error {
-	if strings.HasSuffix(name, "subscribe") || name == "ping" || name == "quit" || name == "reset" {
-		return nil
-	}
+func errSubscribed(name string) error {
 	return replyError("ERR Can't execute '" + name + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context")
 }
 
-// kindOf returns the kind of a command whose name is a prefix and verb.
-func kindOf(name, verb string) int {
-	return slices.Index(commandPrefixes[:], strings.TrimSuffix(name, verb))
+func subscribeTo(kind int) handler {
+	return func(s *redisSession, args [][]byte) error { return cmdSUBSCRIBE(s, kind, texts(args[1:])) }
+}
+
+func unsubscribeFrom(kind int) handler {
+	return func(s *redisSession, args [][]byte) error { return cmdUNSUBSCRIBE(s, kind, texts(args[1:])) }
 }
 
 // homeSlot returns the slot whose primary holds a subscription. PUBLISH goes to slot 0 too.
@@ -88,8 +88,7 @@ func homeSlot(kind int, name string) int {
 }
 
 // SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE name [name ...]
-func cmdSUBSCRIBE(s *redisSession, args [][]byte) error {
-	kind, names := kindOf(s.route.Name, "subscribe"), texts(args[1:])
+func cmdSUBSCRIBE(s *redisSession, kind int, names []string) error {
 	slot := homeSlot(kind, names[0])
 	if slices.ContainsFunc(names, func(name string) bool { return homeSlot(kind, name) != slot }) {
 		return errCrossSlot
@@ -177,8 +176,7 @@ func (l *link) unsubscribe(kind int, name string) {
 }
 
 // UNSUBSCRIBE, PUNSUBSCRIBE, SUNSUBSCRIBE [name ...]
-func cmdUNSUBSCRIBE(s *redisSession, args [][]byte) error {
-	kind, names := kindOf(s.route.Name, "unsubscribe"), texts(args[1:])
+func cmdUNSUBSCRIBE(s *redisSession, kind int, names []string) error {
 	links := s.subscriptions.links[kind]
 	if len(names) == 0 {
 		names = slices.Sorted(maps.Keys(links))

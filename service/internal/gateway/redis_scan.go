@@ -126,7 +126,7 @@ func (s *redisSession) scanOnce(cursor uint64, options [][]byte) []byte {
 	if !ok {
 		return replyError("ERR the position of the scan does not fit into a cursor").reply()
 	}
-	return append(resp.AppendBulkString(resp.AppendArray(nil, 2), strconv.FormatUint(next, 10)), page.Elements[1].raw...)
+	return append(resp.AppendBulkString(resp.AppendArray(nil, 2), strconv.FormatUint(next, 10)), page.Elements[1].Raw...)
 }
 
 // encodeCursor converts a node's cursor to the client's.

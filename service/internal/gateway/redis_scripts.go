@@ -153,22 +153,19 @@ func (s *sentScripts) find(d digest) *sentScript {
 	return e.Value.(*sentScript)
 }
 
-// prepareScript records the script of an EVAL, and makes sure that an EVALSHA finds its script on any node. It may
-// replace elements of args, and sets s.needs.
-func (s *redisSession) prepareScript(args [][]byte) error {
-	switch s.route.Name {
-	case "eval", "eval_ro":
-		s.scripts.expire(s.c.g.scripts.progress().generation)
-		s.scripts.add(&s.c.g.sentBodies, args[1])
-	case "evalsha":
-		return s.resolveDigest(args, "EVAL")
-	case "evalsha_ro":
-		return s.resolveDigest(args, "EVAL_RO")
-	}
+// keepScript records the script of an EVAL.
+func keepScript(s *redisSession, args [][]byte) error {
+	s.scripts.expire(s.c.g.scripts.progress().generation)
+	s.scripts.add(&s.c.g.sentBodies, args[1])
 	return nil
 }
 
-// resolveDigest handles EVALSHA. withBody is the command that replaces it.
+func resolveDigestAs(withBody string) handler {
+	return func(s *redisSession, args [][]byte) error { return s.resolveDigest(args, withBody) }
+}
+
+// resolveDigest makes sure that an EVALSHA finds its script on any node. withBody is the command that may replace it in
+// args. It sets s.needs.
 func (s *redisSession) resolveDigest(args [][]byte, withBody string) error {
 	d, ok := parseDigest(args[1])
 	if !ok {

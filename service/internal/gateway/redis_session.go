@@ -1,6 +1,6 @@
 //go:build linux
 
-// The Redis front end: parsing, and the choice between forwarding a request and answering it.
+// The Redis front end: parsing requests, forwarding them, and delivering the replies.
 
 package gateway
 
@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine/changelog"
@@ -122,24 +121,13 @@ func (s *redisSession) request(args [][]byte) {
 		s.quit = errors.New("HTTP request")
 		return
 	}
-	if err == nil && s.login.user == "" {
-		switch s.route.Name {
-		case "auth", "hello", "quit", "reset":
-		default:
-			err = s.authenticated()
-		}
+	if err == nil && !s.route.NoAuth {
+		err = s.authenticated()
 	}
-	if err == nil && !s.v3 && s.subscriptions.any() {
-		err = allowedWhileSubscribed(s.route.Name)
+	if err == nil && !s.v3 && !s.route.Listener && s.subscriptions.any() {
+		err = errSubscribed(s.route.Name)
 	}
-	if s.needs = (scriptProgress{}); err == nil {
-		err = s.prepareScript(args)
-	}
-	switch {
-	case err != nil:
-	case s.multi != nil:
-		err = s.inTransaction(args)
-	default:
+	if err == nil {
 		err = s.dispatch(args)
 	}
 	if err != nil {
@@ -155,107 +143,6 @@ func (s *redisSession) request(args [][]byte) {
 	if s.c.Full() {
 		s.run()
 	}
-}
-
-// dispatch handles a valid request outside a transaction. It either produces the reply or returns an error.
-func (s *redisSession) dispatch(args [][]byte) error {
-	if handler := connectionHandler(s.route.Name); handler != nil {
-		return handler(s, args)
-	}
-	handler := cacheHandler(s.route)
-	if handler == nil {
-		return unsupported(s.route.Name, "")
-	}
-	if !s.c.Admit() {
-		return errThrottled
-	}
-	return handler(s, args)
-}
-
-type handler func(s *redisSession, args [][]byte) error
-
-// connectionHandler returns the handler of a command that manages the connection. These are never throttled.
-func connectionHandler(name string) handler {
-	switch name {
-	case "auth":
-		return cmdAUTH
-	case "hello":
-		return cmdHELLO
-	case "ping":
-		return cmdPING
-	case "quit":
-		return cmdQUIT
-	case "reset":
-		return cmdRESET
-	case "select", "asking", "client|capa":
-		return func(s *redisSession, _ [][]byte) error { return s.answer(replyOK) }
-	case "readonly", "readwrite":
-		return cmdREADONLY
-	case "client|id", "client|getname", "client|setname", "client|setinfo", "client|info":
-		return cmdCLIENT
-	case "client|tracking":
-		return cmdCLIENTTRACKING
-	case "client|caching":
-		return cmdCLIENTCACHING
-	case "cluster|slots", "cluster|shards", "cluster|nodes", "cluster|info", "cluster|myid", "cluster|myshardid", "cluster|keyslot", "role":
-		return cmdCLUSTER
-	case "multi":
-		return cmdMULTI
-	case "exec", "discard":
-		return func(*redisSession, [][]byte) error {
-			return replyError("ERR " + strings.ToUpper(name) + " without MULTI")
-		}
-	case "unwatch":
-		return cmdUNWATCH
-	case "unsubscribe", "punsubscribe", "sunsubscribe":
-		return cmdUNSUBSCRIBE
-	}
-	return nil
-}
-
-// cacheHandler returns the handler of any other command, or nil if it has no answer for the whole cache.
-func cacheHandler(r redis.Route) handler {
-	switch r.Name {
-	case "watch":
-		return cmdWATCH
-	case "subscribe", "psubscribe", "ssubscribe":
-		return cmdSUBSCRIBE
-	case "cachesrv|state":
-		return cmdSTATE
-	case "scan":
-		return cmdSCAN
-	case "info":
-		return cmdINFO
-	case "dbsize", "keys", "randomkey", "flushall", "flushdb", "script|exists", "script|kill", "function|kill", "pubsub|shardchannels", "pubsub|shardnumsub":
-		return cmdOnAllShards
-	case "ts.queryindex", "ts.mget", "ts.mrange", "ts.mrevrange":
-		return cmdLabelQuery
-	case "script|load":
-		return cmdSCRIPTLOAD
-	case "script|flush":
-		return cmdSCRIPTFLUSH
-	case "function|load", "function|delete", "function|flush", "function|restore":
-		return cmdFUNCTIONChange
-	case "function|list", "function|dump", "script|show", "pubsub|channels", "pubsub|numsub", "pubsub|numpat", "client|trackinginfo", "client|getredir",
-		"cachesrv|invalidate", "cachesrv|invalidate-prefix", "cachesrv|events":
-		return forwardAlone
-	}
-	switch {
-	case forwardable(r):
-		return forward
-	case strings.HasPrefix(r.Name, "ft.") && r.Name != "ft.config" && r.Name != "ft.debug": // any node answers for all shards
-		return forwardAlone
-	}
-	return nil
-}
-
-// forwardable reports whether one node's reply is right for the whole cache, also within a transaction.
-func forwardable(r redis.Route) bool {
-	switch r.Name {
-	case "migrate", "clusterscan", "restore-asking", "ssubscribe", "sunsubscribe":
-		return false
-	}
-	return r.Slot >= 0 || r.Portable
 }
 
 func unsupported(name, where string) error {
@@ -288,10 +175,9 @@ func forwardAlone(s *redisSession, args [][]byte) error {
 		s.c.g.refresh()
 	}
 	// The node calls the other shards, and reports an error if their slots are moving.
-	idempotent := s.route.Reads || strings.HasPrefix(s.route.Name, "cachesrv|invalidate")
 	for wait := (backoff{}); ; {
 		reply, _ := s.roundTrip(callOf(s.route), changelog.AppendCommand(nil, args))
-		if err := errorOf(reply); !idempotent || !temporary(err) || errors.Is(err, errUnavailable) || !s.c.hold(&wait) {
+		if err := errorOf(reply); !s.route.Idempotent || !temporary(err) || errors.Is(err, errUnavailable) || !s.c.hold(&wait) {
 			return s.answer(s.c.g.hideAddresses(reply))
 		}
 	}

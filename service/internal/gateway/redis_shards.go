@@ -6,7 +6,6 @@ package gateway
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strconv"
 	"strings"
@@ -30,84 +29,18 @@ func (s *redisSession) gather(args [][]byte) ([]Reply, error) {
 
 func isError(r Reply) bool { return r.Type == '-' }
 
-// DBSIZE, KEYS, RANDOMKEY, FLUSHALL, FLUSHDB, SCRIPT EXISTS, SCRIPT KILL, FUNCTION KILL, PUBSUB SHARDCHANNELS, PUBSUB SHARDNUMSUB
-func cmdOnAllShards(s *redisSession, args [][]byte) error {
-	replies, err := s.gather(args)
+// forwardToAll runs a request on every primary, and merges the replies as its row says.
+func forwardToAll(s *redisSession, args [][]byte) error {
+	option := s.route.Unmergeable
+	if option != "" && slices.ContainsFunc(args, func(word []byte) bool { return strings.EqualFold(string(word), option) }) {
+		return unsupported(s.route.Name, "with "+option+" ")
+	}
+	s.run()
+	replies, err := s.c.broadcast(args)
 	if err != nil {
 		return err
 	}
-	return s.answer(combine(s.route.Name, replies))
-}
-
-// TS.QUERYINDEX, TS.MGET, TS.MRANGE, TS.MREVRANGE. Each shard reports its own series, so groups would be incomplete.
-func cmdLabelQuery(s *redisSession, args [][]byte) error {
-	if slices.ContainsFunc(texts(args), func(word string) bool { return strings.EqualFold(word, "groupby") }) {
-		return unsupported(s.route.Name, "with GROUPBY ")
-	}
-	return cmdOnAllShards(s, args)
-}
-
-// combine makes one reply of those of all shards.
-func combine(command string, replies []Reply) []byte {
-	if strings.HasSuffix(command, "|kill") { // the shards without a running script answer NOTBUSY
-		i := slices.IndexFunc(replies, func(r Reply) bool { return !hasCode(errorOf(r.raw), "NOTBUSY") })
-		return replies[max(i, 0)].raw
-	}
-	if i := slices.IndexFunc(replies, isError); i >= 0 || len(replies) == 1 {
-		return replies[max(i, 0)].raw
-	}
-	switch command {
-	case "dbsize":
-		sum := int64(0)
-		for _, r := range replies {
-			sum += r.Int
-		}
-		return resp.AppendInt(nil, sum)
-	case "keys", "pubsub|shardchannels", "ts.queryindex", "ts.mget", "ts.mrange", "ts.mrevrange":
-		return concatenate(replies)
-	case "randomkey":
-		if found := slices.DeleteFunc(slices.Clone(replies), func(r Reply) bool { return r.Null }); len(found) > 0 {
-			return found[rand.IntN(len(found))].raw
-		}
-	case "script|exists":
-		return combineNumbers(replies, func(a, b int64) int64 { return min(a, b) })
-	case "pubsub|shardnumsub":
-		return combineNumbers(replies, func(a, b int64) int64 { return a + b })
-	}
-	return replies[0].raw
-}
-
-// concatenate joins arrays, sets or maps.
-func concatenate(lists []Reply) []byte {
-	var elements []byte
-	count := 0
-	for _, r := range lists {
-		h, _ := readHeader(r.raw)
-		elements, count = append(elements, r.raw[h.size:]...), count+h.elements
-	}
-	if lists[0].Type == '%' {
-		count /= 2
-	}
-	return append(fmt.Appendf(nil, "%c%d\r\n", lists[0].Type, count), elements...)
-}
-
-// combineNumbers returns the first of several lists, with each of its numbers folded with those at the same position.
-func combineNumbers(lists []Reply, fold func(a, b int64) int64) []byte {
-	h, _ := readHeader(lists[0].raw)
-	b := slices.Clone(lists[0].raw[:h.size])
-	for i, element := range lists[0].Elements {
-		if element.Type != ':' {
-			b = append(b, element.raw...)
-			continue
-		}
-		for _, other := range lists[1:] {
-			if i < len(other.Elements) {
-				element.Int = fold(element.Int, other.Elements[i].Int)
-			}
-		}
-		b = resp.AppendInt(b, element.Int)
-	}
-	return b
+	return s.answer(s.route.Merge.Apply(replies))
 }
 
 // SCRIPT LOAD script. One node checks the client's permission and the script.
@@ -156,7 +89,7 @@ func cmdINFO(s *redisSession, args [][]byte) error {
 	var shards []map[string]string
 	for _, r := range replies {
 		if isError(r) {
-			return s.answer(r.raw)
+			return s.answer(r.Raw)
 		}
 		shards = append(shards, infoFields(r.Text))
 	}

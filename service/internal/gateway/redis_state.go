@@ -40,12 +40,12 @@ func exportAllShards(s *redisSession, args [][]byte) error {
 	if err != nil {
 		return err
 	}
-	var pages []Reply
+	var pages [][]byte
 	for _, r := range replies {
 		if len(r.Elements) != 2 {
-			return s.answer(r.raw)
+			return s.answer(r.Raw)
 		}
-		pages = append(pages, r.Elements[1])
+		pages = append(pages, r.Elements[1].Raw)
 	}
-	return s.answer(append([]byte("*2\r\n$1\r\n0\r\n"), concatenate(pages)...))
+	return s.answer(append([]byte("*2\r\n$1\r\n0\r\n"), redis.Concatenate.Apply(pages)...))
 }

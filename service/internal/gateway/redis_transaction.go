@@ -14,6 +14,8 @@ import (
 const (
 	errNestedMulti  replyError = "ERR MULTI calls can not be nested"
 	errWatchInMulti replyError = "ERR WATCH inside MULTI is not allowed"
+	errExecAlone    replyError = "ERR EXEC without MULTI"
+	errDiscardAlone replyError = "ERR DISCARD without MULTI"
 	errExecAbort    replyError = "EXECABORT Transaction discarded because of previous errors."
 )
 
@@ -42,27 +44,16 @@ func cmdMULTI(s *redisSession, _ [][]byte) error {
 	return s.answer(replyOK)
 }
 
-// inTransaction handles a request between MULTI and EXEC.
-func (s *redisSession) inTransaction(args [][]byte) error {
+// DISCARD
+func cmdDISCARD(s *redisSession, _ [][]byte) error {
+	s.multi = nil
+	return cmdUNWATCH(s, nil)
+}
+
+// enqueue adds a request to the transaction.
+func enqueue(s *redisSession, args [][]byte) error {
 	t, r := s.multi, s.route
-	switch r.Name {
-	case "exec":
-		return s.exec()
-	case "discard":
-		s.multi = nil
-		return cmdUNWATCH(s, nil)
-	case "multi":
-		return errNestedMulti
-	case "watch":
-		return errWatchInMulti
-	case "quit":
-		return cmdQUIT(s, args)
-	case "reset":
-		return cmdRESET(s, args)
-	}
 	switch {
-	case !forwardable(r) && r.Name != "unwatch":
-		return unsupported(r.Name, "in a transaction ")
 	case r.Slot >= 0 && t.call.slot >= 0 && r.Slot != t.call.slot:
 		return errCrossSlot
 	case len(t.requests)+s.size > maxRequest:
@@ -80,8 +71,8 @@ func (s *redisSession) inTransaction(args [][]byte) error {
 	return nil
 }
 
-// exec is throttled as a whole, so the limit never cuts a transaction.
-func (s *redisSession) exec() error {
+// EXEC. It is throttled as a whole, so the limit never cuts a transaction.
+func cmdEXEC(s *redisSession, _ [][]byte) error {
 	t := s.multi
 	s.multi = nil
 	switch {

@@ -14,29 +14,6 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// FuzzFrameScanner: the end of a reply does not depend on how it arrives, and agrees with the parser.
-func FuzzFrameScanner(f *testing.F) {
-	for _, seed := range []string{"+OK\r\n:1\r\n", "$-1\r\n", "*2\r\n$2\r\n\r\n\r\n*-1\r\n", "%1\r\n_\r\n~1\r\n,1.5\r\n", "|1\r\n+a\r\n+b\r\n#t\r\n",
-		"!6\r\nHALTED\r\n", "*1099511627776\r\n%1099511627776\r\n", "$9223372036854775807\r\n", "\n", "?1\r\n"} {
-		f.Add([]byte(seed))
-	}
-	f.Fuzz(func(t *testing.T, in []byte) {
-		var whole, pieces frameScanner
-		want, wantErr := whole.next(in)
-		var got int
-		var err error
-		for end := 0; end <= len(in) && got == 0 && err == nil; end++ {
-			got, err = pieces.next(in[:end])
-		}
-		if got != want || (err == nil) != (wantErr == nil) {
-			t.Fatalf("%d (%v) in pieces, %d (%v) at once", got, err, want, wantErr)
-		}
-		if r, err := ParseReply(in); err == nil && len(r.raw) != want {
-			t.Fatalf("the parser takes %d bytes, the scanner %d", len(r.raw), want)
-		}
-	})
-}
-
 func TestECPULimit(t *testing.T) {
 	var m meter
 	admitted := func(now time.Duration) (n int) {
