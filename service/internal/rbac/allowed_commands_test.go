@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/cachesrv/cachesrv/engine/redis"
 )
 
 // Nodes keep running the previous release after the service is upgraded, and reject an ACL file that names a command
@@ -22,19 +20,5 @@ const wantRestricted = `
 func TestRestrictedCommands(t *testing.T) {
 	if got, want := strings.Fields(RestrictedRules()), strings.Fields(wantRestricted); !slices.Equal(got, want) {
 		t.Errorf("got  %s\nwant %s", got, want)
-	}
-	commands := redis.CommandNames()
-	for _, name := range clientCommands {
-		parent, _, isSub := strings.Cut(name, "|")
-		if subs, known := commands[parent]; !known || isSub && !slices.Contains(subs, name) {
-			t.Errorf("%s is allowed, but is not a command", name)
-		}
-	}
-}
-
-func TestNewCommandsAreRefused(t *testing.T) {
-	got := rulesAgainst(map[string][]string{"get": nil, "later": nil, "cachesrv": {"cachesrv|top", "cachesrv|later"}, "new": {"new|get"}})
-	if want := " -cachesrv|later -later -new"; got != want {
-		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -1,2 +1,2 @@
-// Package rbac turns users and the allow list of commands into ACL rules.
+// Package rbac turns users and the restricted commands into ACL rules.
 package rbac
