@@ -3,6 +3,8 @@
 package core
 
 import (
+	"encoding/binary"
+	"errors"
 	"fmt"
 	"strconv"
 
@@ -11,18 +13,19 @@ import (
 	"github.com/cachesrv/cachesrv/core/table"
 )
 
-// A stub is an item with isCold whose value is a coldlog.Addr. It never leaves this package as it is. A caller gets one
-// of three things, and the third only by asking for it:
+// A stub is an item with isCold whose value is a stubValue. It never leaves this package as it is. A caller gets one of
+// three things, and the third only by asking for it:
 //
 //   - the resident item, after the value has been promoted back into the arena;
-//   - a copy: a complete item on the Go heap, marked isCopy, with the stub's ref;
+//   - a copy: a complete item on the Go heap, marked isCopy, with the stub's ref (see bodyCopies for its blocks);
 //   - the stub's header (Item.header), on which Value panics.
 //
 // Promotion and demotion change no data, so they are not reported to the journal, observers or snapshots.
 
 // ValueAccess is what a Tx gets for a key whose value is on disk. Values that have not been prefetched are read
 // synchronously, under the shard's lock. If such a read fails and the key may be evicted, it is evicted and the lookup
-// is a miss; otherwise the lookup panics with a *ColdError. Prepare returns that error instead.
+// is a miss; otherwise the lookup panics with a *ColdError. So it does if the disk has not answered for five seconds,
+// except in a replay, which waits. Prepare returns that error instead.
 type ValueAccess uint8
 
 const (
@@ -78,38 +81,138 @@ func (it Item) header() Item {
 	return Item{b: it.b[:at], ref: it.ref}
 }
 
-// addrBytes is the value of a stub or of its header.
-func (it Item) addrBytes() []byte { return it.b[cap(it.b)-coldlog.AddrBytes : cap(it.b)] }
+// stubValue is the value of a stub: the address, and then the optional fields, which its length tells apart.
+type stubValue struct {
+	addr    coldlog.Addr
+	owned   uint32 // Item.Owned of a body, before it was flattened; otherwise 0 and absent
+	renamed bool   // hash is present
+	hash    uint64 // with which the record was written
+}
 
-func (it Item) addr() coldlog.Addr { return coldlog.DecodeAddr(it.addrBytes()) }
+const (
+	stubOwnedBytes = 4
+	stubHashBytes  = 8
+)
+
+func (v stubValue) encode(b []byte) []byte {
+	b = append(b, make([]byte, coldlog.AddrBytes)...)
+	v.addr.Encode(b[len(b)-coldlog.AddrBytes:])
+	if v.owned != 0 {
+		b = binary.LittleEndian.AppendUint32(b, v.owned)
+	}
+	if v.renamed {
+		b = binary.LittleEndian.AppendUint64(b, v.hash)
+	}
+	return b
+}
+
+// stubBytes is the value of a stub or of its header.
+func (it Item) stubBytes() []byte {
+	at, n := it.nameAt()
+	return it.b[at+n : cap(it.b)]
+}
+
+func (it Item) addr() coldlog.Addr { return coldlog.DecodeAddr(it.stubBytes()) }
+
+// coldOwned is stubValue.owned.
+func (it Item) coldOwned() uint32 {
+	if rest := it.stubBytes()[coldlog.AddrBytes:]; len(rest)&stubOwnedBytes != 0 {
+		return binary.LittleEndian.Uint32(rest)
+	}
+	return 0
+}
+
+// hashBytes is the encoding of stubValue.hash, or nil.
+func (it Item) hashBytes() []byte {
+	if rest := it.stubBytes()[coldlog.AddrBytes:]; len(rest) >= stubHashBytes {
+		return rest[len(rest)-stubHashBytes:]
+	}
+	return nil
+}
+
+// recordHash returns the hash in the record of a stub whose key has the given one.
+func (it Item) recordHash(key uint64) uint64 {
+	if b := it.hashBytes(); b != nil {
+		return binary.LittleEndian.Uint64(b)
+	}
+	return key
+}
+
+// relocated points a stub at a record that was written with the hash of its key.
+func (it Item) relocated(a coldlog.Addr, key uint64) {
+	a.Encode(it.stubBytes())
+	if b := it.hashBytes(); b != nil {
+		binary.LittleEndian.PutUint64(b, key)
+	}
+}
 
 // reshaped returns the metadata of an item, and its shape with a value of n bytes.
 func (it Item) reshaped(n int) (Value, shape) {
 	v := Value{ExpireAt: it.ExpireAt(), Flags: it.Flags(), CAS: it.CAS(), Type: it.Type(), Enc: it.Enc()}
-	return v, shapeOf(len(it.Name()), &v, n)
+	return v, shapeOf(len(it.Name()), &v, n).padded()
 }
 
-// residentSize is the Size that a cold item has after promotion.
+// residentSize is the Bytes that a cold item has in memory.
 func (it Item) residentSize() int {
-	_, sh := it.reshaped(it.ValueLen())
-	return arena.SizeOf(sh.bytes())
-}
-
-// newRead prepares the read of a stub's value, with room to build the item around it.
-func (ti *tier) newRead(stub Item) *coldlog.Read {
-	return ti.log.NewRead(stub.addr(), headBytes+int(optBytes[len(optBytes)-1])+len(stub.Name()))
-}
-
-// copyFrom returns the copy of a stub, which lives in the buffer of its read.
-func (ti *tier) copyFrom(r *coldlog.Read, stub Item, hash uint64) (Item, *ColdError) {
-	if r.Pending() {
-		ti.counts.syncReads.Add(1)
+	owned, n := int(it.coldOwned()), it.ValueLen()
+	if owned != 0 {
+		n = rootBytes(it.Type())
 	}
-	buf, err := r.Value(hash)
+	_, sh := it.reshaped(n)
+	return arena.SizeOf(sh.bytes()) + owned
+}
+
+// readHeadroom is the room before a stub's value that it takes to build the item around it.
+func readHeadroom(stub Item) int {
+	return headBytes + int(optBytes[len(optBytes)-1]) + gapFor(stub.ValueLen()) + len(stub.Name())
+}
+
+func (ti *tier) newRead(stub Item) *coldlog.Read {
+	return ti.log.NewRead(stub.addr(), readHeadroom(stub))
+}
+
+// Whether a synchronous read waits for the disk without a limit.
+const (
+	patient   = true
+	impatient = false
+)
+
+// readValue returns a buffer that ends with the record of a stub whose key has that hash.
+func (ti *tier) readValue(r *coldlog.Read, stub Item, hash uint64, waits bool) ([]byte, *ColdError) {
+	if r.Pending() {
+		if ti.counts.syncReads.Add(1); !waits {
+			r.Await(hungAfter)
+		}
+	}
+	buf, err := r.Value(stub.recordHash(hash))
 	if err != nil {
-		return Item{}, ti.readFailed(stub, err)
+		return nil, ti.readFailed(stub, err)
+	}
+	return buf, nil
+}
+
+// damaged reports whether the value is at fault, not a slow disk or a lack of memory.
+func (e *ColdError) damaged() bool {
+	return !errors.Is(e.Err, coldlog.ErrHung) && !errors.Is(e.Err, ErrNoMemory)
+}
+
+// copyFrom returns the copy of a stub. It lives in the buffer of its read, or is a body that freeCopy has to free.
+func (ti *tier) copyFrom(r *coldlog.Read, stub Item, hash uint64, waits bool) (Item, *ColdError) {
+	buf, err := ti.readValue(r, stub, hash, waits)
+	if err != nil {
+		return Item{}, err
+	}
+	if stub.coldOwned() != 0 {
+		root := ti.s.inflate(stub.Type(), buf[len(buf)-stub.ValueLen():])
+		if root == nil {
+			return Item{}, coldError(stub, ErrNoMemory)
+		}
+		return copyWithRoot(stub, root), nil
 	}
 	v, sh := stub.reshaped(stub.ValueLen())
+	if len(buf) < sh.bytes() { // the key has got a longer name since the read began
+		buf = append(make([]byte, sh.valueAt(), sh.bytes()), buf[len(buf)-sh.value:]...)
+	}
 	it := Item{b: buf[len(buf)-sh.bytes():], ref: stub.ref}
 	sh.flags |= isCopy
 	sh.writeHead(it.b, &v)
@@ -119,16 +222,46 @@ func (ti *tier) copyFrom(r *coldlog.Read, stub Item, hash uint64) (Item, *ColdEr
 }
 
 // ReadCold returns a complete copy of a Cold item, and any other item as it is. It waits for the disk. The item's shard
-// is locked; scan callbacks and observers may call it.
+// is locked; scan callbacks and observers may call it. The copy is valid until the next call for that shard.
 func (s *Store) ReadCold(it Item) (Item, error) {
 	if !it.Ok() || !it.Cold() {
 		return it, nil
 	}
-	it, err := s.tier.copyFrom(s.tier.newRead(it), it, s.hash(it.Name()))
+	it, err := s.visit(nil, it, patient)
 	if err != nil {
 		return Item{}, err
 	}
 	return it, nil
+}
+
+// ReadCold is Store.ReadCold for the item of a change. It uses a value that the command has prefetched, and fails if
+// the disk does not respond.
+func (c Change) ReadCold(it Item) (Item, error) {
+	if !it.Ok() || !it.Cold() {
+		return it, nil
+	}
+	var r *coldlog.Read
+	if c.tx != nil {
+		r = c.tx.readOf(it.addr())
+	}
+	it, err := c.View.s.visit(r, it, impatient)
+	if err != nil {
+		return Item{}, err
+	}
+	return it, nil
+}
+
+// visit returns the copy of a stub for one callback. r may be nil.
+func (s *Store) visit(r *coldlog.Read, stub Item, waits bool) (Item, *ColdError) {
+	if r == nil {
+		r = s.tier.newRead(stub)
+	}
+	hash := s.hash(stub.Name())
+	it, err := s.tier.copyFrom(r, stub, hash, waits)
+	if err == nil {
+		s.tier.keepVisited(hash, it)
+	}
+	return it, err
 }
 
 // Peek is Find in the mode Headers.
@@ -213,34 +346,57 @@ func (t *Tx) findResident(db int, k Key, p *table.Probe) Item {
 }
 
 // load returns the copy or the promoted item for the stub at p, or the zero Item if an unreadable key was evicted.
-func (t *Tx) load(db int, k Key, p *table.Probe, stub Item, promote bool) (Item, *ColdError) {
+func (t *Tx) load(db int, k Key, p *table.Probe, stub Item, promote bool) (it Item, err *ColdError) {
 	s, a := t.s, stub.addr()
+	if known, ok := s.tier.copiesOf(k.Hash).found[a]; ok && !promote {
+		return copyWithRoot(stub, known.Value()), nil
+	}
 	r := t.readOf(a)
 	if r == nil {
-		if r = s.tier.newRead(stub); promote {
+		if r = s.tier.newRead(stub); promote || stub.coldOwned() != 0 {
 			defer r.Release()
 		}
 	}
-	it, err := s.tier.copyFrom(r, stub, k.Hash)
-	switch {
-	case err != nil && !t.replays && s.mayEvict(stub, k.Hash):
+	if promote {
+		var buf []byte
+		if buf, err = s.tier.readValue(r, stub, k.Hash, t.replays); err == nil {
+			it, err = s.promote(s.space(db, k), p, stub, buf[len(buf)-int(a.Len):])
+		}
+	} else if it, err = s.tier.copyFrom(r, stub, k.Hash, t.replays); err == nil && it.Owns() {
+		t.keepFound(k, a, it)
+	}
+	if err != nil && err.damaged() && !t.replays && s.mayEvict(stub, k.Hash) {
 		t.closeChangeOf(db, k)
 		s.evictUnreadable(db, k, p, stub)
 		return Item{}, nil
-	case err != nil || !promote:
-		return it, err
 	}
-	ref := s.mem.Alloc(len(it.b), arena.Movable)
+	return it, err
+}
+
+// promote replaces the stub at p by the resident item, given its record.
+func (s *Store) promote(ks *keyspace, p *table.Probe, stub Item, record []byte) (Item, *ColdError) {
+	v, _ := stub.reshaped(0)
+	if v.Bytes, v.Owns = record, stub.coldOwned() != 0; v.Owns {
+		if v.Bytes = s.inflate(v.Type, record); v.Bytes == nil {
+			return Item{}, coldError(stub, ErrNoMemory)
+		}
+	}
+	sh, a := shapeOf(len(stub.Name()), &v, len(v.Bytes)).padded(), stub.addr()
+	ref := s.mem.Alloc(sh.bytes(), arena.Movable)
 	if ref == 0 {
+		if v.Owns {
+			s.freeRoot(v.Type, v.Bytes)
+		}
 		return Item{}, coldError(stub, ErrNoMemory)
 	}
-	resident := Item{b: s.mem.Bytes(ref, len(it.b)), ref: ref}
-	copy(resident.b, it.b)
-	resident.b[1] &^= isCopy
-	s.exchange(s.space(db, k), p, stub, resident)
+	it := Item{b: s.mem.Bytes(ref, sh.bytes()), ref: ref}
+	sh.writeHead(it.b, &v)
+	sh.fill(it.b, stub.Name(), v.Bytes)
+	it.setAccess(stub.Access())
+	s.exchange(ks, p, stub, it)
 	s.tier.log.Release(a)
-	s.tier.promoted(len(it.b))
-	return resident, nil
+	s.tier.promoted(it.Bytes())
+	return it, nil
 }
 
 // exchange replaces the item at p with another form of it, and frees the old block.
@@ -256,9 +412,13 @@ func (s *Store) exchange(ks *keyspace, p *table.Probe, old, now Item) {
 //
 // A cold item is asked about only when it is unreadable; see KeepUnreadable.
 func (s *Store) mayEvict(it Item, hash uint64) bool {
+	return s.evictable(it) && !s.holdsExpiry() && !s.exemptAt(s.placeOf(hash)) && (!it.Cold() || !s.tier.keepsUnreadable())
+}
+
+// evictable reports whether the policy covers an item.
+func (s *Store) evictable(it Item) bool {
 	p := s.evictor.current()
-	return p.Samples() > 0 && (!p.Volatile() || it.ExpireAt() != 0) && !s.holdsExpiry() && !s.exemptAt(s.placeOf(hash)) &&
-		(!it.Cold() || !s.tier.keepsUnreadable())
+	return p.Samples() > 0 && (!p.Volatile() || it.ExpireAt() != 0)
 }
 
 func (s *Store) evictUnreadable(db int, k Key, p *table.Probe, stub Item) {
@@ -277,8 +437,8 @@ func (t *Tx) scanned(it Item) Item {
 	case t.access == Headers:
 		return it.header()
 	}
-	whole, err := t.s.ReadCold(it)
-	if err != nil && !t.s.mayEvict(it, t.s.hash(it.Name())) {
+	whole, err := t.s.visit(nil, it, t.replays)
+	if err != nil && (!err.damaged() || !t.s.mayEvict(it, t.s.hash(it.Name()))) {
 		panic(err)
 	}
 	return whole
@@ -289,6 +449,29 @@ func (t *Tx) scanned(it Item) Item {
 type ColdObserver interface {
 	Observer
 	AcceptsColdItems()
+}
+
+// RemovalReader is a ColdObserver that reads the values of some keys when a command deletes them.
+type RemovalReader interface {
+	ColdObserver
+	ReadsRemoved(db int, it Item) bool
+}
+
+// RemovalReads reports whether deleting a key makes an observer read its value from disk, so that it is worth
+// prefetching. The key's shard is locked, or the Tx has no lock.
+func (t *Tx) RemovalReads(db int, k Key) (reads bool) {
+	list := t.s.observerList.Load()
+	if list == nil || !list.observed.passes(k.Name) {
+		return false
+	}
+	t.withStub(db, k, func(stub Item) {
+		for _, o := range list.all {
+			if r, ok := o.(RemovalReader); ok && r.ReadsRemoved(db, stub.header()) {
+				reads = true
+			}
+		}
+	})
+	return reads
 }
 
 // observedBy returns what an observer gets for an item.

@@ -30,6 +30,7 @@ const (
 type mover struct {
 	shard, pos, bucket int // the cursor
 	cands, victims     []evict.Candidate
+	flat               []byte // see flatten
 
 	// A search is the part of the sweep since the last candidate.
 	searchShards int
@@ -52,6 +53,11 @@ const (
 
 // step does some 10 to 100 µs of work, without I/O. ti.work is held, and t is in the store without locks.
 func (ti *tier) step(t *Tx, mayEvict bool) stepResult {
+	if ti.log.OutOfSpace() {
+		if result := ti.compactSome(); result != stepStalled {
+			return result
+		}
+	}
 	if len(ti.victims) == 0 {
 		if result := ti.choose(); len(ti.victims) == 0 {
 			return result
@@ -117,10 +123,16 @@ func (ti *tier) evictVictims(mayEvict bool) stepResult {
 
 // movable reports whether an item's value can go to disk, if it has at most longest bytes.
 func (ti *tier) movable(it Item, longest int) bool {
-	if it.b[1]&(isCold|ownsBlocks|hasParts) != 0 || ti.s.types.resident>>it.Type()&1 != 0 {
+	if it.b[1]&(isCold|hasParts) != 0 || ti.s.types.resident>>it.Type()&1 != 0 {
 		return false
 	}
 	n := len(it.Value())
+	if it.Owns() {
+		if flatTypes>>it.Type()&1 == 0 || it.Owned() > maxColdBody {
+			return false
+		}
+		n = int(it.Owned())
+	}
 	return ti.minValue <= n && n <= longest && len(it.Name()) > 0
 }
 
@@ -260,10 +272,16 @@ func (ti *tier) withVictim(c *evict.Candidate, f func(ks *keyspace, p *table.Pro
 func (ti *tier) demote(c *evict.Candidate) (room coldlog.Room) {
 	s := ti.s
 	ti.withVictim(c, func(ks *keyspace, p *table.Probe, it Item) {
-		if room = ti.log.RoomFor(len(it.Value())); room != coldlog.Available {
+		record := it.Value()
+		if it.Owns() {
+			record = ti.flatten(it)
+		}
+		if room = ti.log.RoomFor(len(record)); room != coldlog.Available {
 			return
 		}
-		v, sh := it.reshaped(coldlog.AddrBytes)
+		var buf [coldlog.AddrBytes + stubOwnedBytes]byte
+		value := stubValue{owned: uint32(it.Owned())}.encode(buf[:0])
+		v, sh := it.reshaped(len(value))
 		ref := s.mem.Alloc(sh.bytes(), arena.Movable)
 		if ref == 0 {
 			room = coldlog.Full
@@ -272,9 +290,10 @@ func (ti *tier) demote(c *evict.Candidate) (room coldlog.Room) {
 		stub := Item{b: s.mem.Bytes(ref, sh.bytes()), ref: ref}
 		sh.flags |= isCold
 		sh.writeHead(stub.b, &v)
-		sh.fill(stub.b, it.Name(), nil)
+		sh.fill(stub.b, it.Name(), value)
 		stub.setAccess(it.Access())
-		ti.log.Append(coldlog.Owner{Hash: c.Hash, Space: uint32(c.DB)}, it.Value()).Encode(stub.addrBytes())
+		stub.relocated(ti.log.Append(coldlog.Owner{Hash: c.Hash, Space: uint32(c.DB)}, record), c.Hash)
+		s.disown(it)
 		s.exchange(ks, p, it, stub)
 		if ti.stalled.Load() {
 			ti.resume()
@@ -301,46 +320,63 @@ func (ti *tier) compactSome() stepResult {
 }
 
 // relocate rewrites a record if a stub still refers to it. The owner's position in its shard, unlike the database's
-// number, survives a swap; a rename promotes the value.
+// number, survives a swap; a rename reassigns the record.
 func (ti *tier) relocate(r coldlog.Record) stepResult {
 	s, shard := ti.s, int(r.Owner.Hash>>ti.s.shift)
 	if !s.tryLock(shard) {
 		return stepBlocked
 	}
 	defer s.shards[shard].mu.Unlock()
-	stub := s.stubOf(&s.shards[shard], r)
+	p, stub := s.stubOf(&s.shards[shard], r)
 	if !stub.Ok() {
 		ti.log.Skip(r)
 		return stepDone
 	}
-	switch ti.log.RoomToRewrite(r) {
-	case coldlog.NeedFlush:
+	switch room := ti.log.RoomToRewrite(r); {
+	case room == coldlog.NeedFlush:
 		return stepFlush
-	case coldlog.Full:
-		if ti.log.HasDead() {
-			return stepCompact
-		}
+	case room != coldlog.Available && ti.log.HasDead():
+		return stepCompact
+	case room == coldlog.NoSpace:
+		return ti.rescue(s.shards[shard].spaces[r.Owner.Space], &p, stub, r)
+	case room == coldlog.Full:
 		return stepStalled
 	}
-	a, err := ti.log.Rewrite(r)
-	if err != nil {
+	if a, err := ti.log.Rewrite(r); err != nil {
 		_ = ti.readFailed(stub, err) // the record stays where it is
+	} else {
+		stub.relocated(a, r.Owner.Hash)
 	}
-	a.Encode(stub.addrBytes())
+	return stepDone
+}
+
+// rescue promotes a record that compaction has no space to rewrite. That is the only way to free a segment on a full
+// file system, so it may take memory somewhat beyond the limit.
+func (ti *tier) rescue(ks *keyspace, p *table.Probe, stub Item, r coldlog.Record) stepResult {
+	const excessShare = 8
+	if limit := ti.s.evictor.limit.Load(); limit > 0 && ti.s.used()+stub.Bytes() > limit+limit/excessShare+minHeadroom {
+		return stepStalled
+	}
+	record, err := ti.log.Take(r)
+	if err != nil {
+		_ = ti.readFailed(stub, err)
+	} else if _, err := ti.s.promote(ks, p, stub, record); err != nil {
+		return stepStalled
+	}
 	return stepDone
 }
 
 // stubOf finds the stub that refers to a record in a locked shard.
-func (s *Store) stubOf(sh *shard, r coldlog.Record) Item {
+func (s *Store) stubOf(sh *shard, r coldlog.Record) (p table.Probe, stub Item) {
 	if uint64(r.Owner.Space) >= uint64(len(sh.spaces)) || sh.spaces[r.Owner.Space] == nil {
-		return Item{}
+		return p, Item{}
 	}
-	for p := sh.spaces[r.Owner.Space].tab.Find(r.Owner.Hash); p.Next(); {
+	for p = sh.spaces[r.Owner.Space].tab.Find(r.Owner.Hash); p.Next(); {
 		if it := s.item(p.Ref()); it.Cold() && it.addr() == r.Addr {
-			return it
+			return p, it
 		}
 	}
-	return Item{}
+	return p, Item{}
 }
 
 // DemoteAll moves all values to disk that can move, as far as the disk has room, and returns how many are there. It is
@@ -349,6 +385,7 @@ func (t *Tx) DemoteAll() int64 {
 	ti := t.s.tier
 	ti.work.Lock()
 	defer ti.work.Unlock()
+	ti.freeAllCopies()
 	// A pass skips the victims that the compactor moves meanwhile.
 	for before := int64(-1); before < ti.log.Stats().LiveRecords; {
 		before = ti.log.Stats().LiveRecords

@@ -20,6 +20,7 @@ type Fetch struct {
 	round     uint32
 	count     int // of the values that were prefetched in this round
 	bytes     int
+	maxAhead  int // the limit of bytes
 }
 
 type fetched struct {
@@ -27,10 +28,12 @@ type fetched struct {
 	round uint32 // in which it was last prefetched
 }
 
-// The limits on what is read for later commands of a pipeline. The current command gets all that it needs.
+// The limits on what is read for later commands of a pipeline. The bytes are a share of the memory limit, because
+// every client may hold them.
 const (
-	aheadValues = 64
-	aheadBytes  = 512 << 10
+	aheadValues                  = 64
+	aheadShare                   = 512
+	minAheadBytes, maxAheadBytes = 128 << 10, 512 << 10
 )
 
 var fetches = sync.Pool{New: func() any { return &Fetch{reads: map[coldlog.Addr]fetched{}} }}
@@ -56,6 +59,20 @@ func (t *Tx) IsCold(db int, k Key) (cold bool) {
 	return cold
 }
 
+// ColdSize is what it takes to use a cold value.
+type ColdSize struct {
+	Item   int64 // its Bytes in memory
+	Buffer int64 // the memory of its read; 0 if the key is not cold
+}
+
+// ColdSize measures a key without I/O. Its shard is locked, or the Tx has no lock.
+func (t *Tx) ColdSize(db int, k Key) (size ColdSize) {
+	t.withStub(db, k, func(stub Item) {
+		size = ColdSize{Item: stub.Bytes(), Buffer: int64(t.s.tier.log.ReadBytes(stub.addr(), readHeadroom(stub)))}
+	})
+	return size
+}
+
 // withStub calls f, under the shard's lock, if a key is cold and has not expired. It skips a shard that is locked for
 // long.
 func (t *Tx) withStub(db int, k Key, f func(stub Item)) {
@@ -72,10 +89,18 @@ func (t *Tx) withStub(db int, k Key, f func(stub Item)) {
 
 // Prefetch adds the value of a key to f if it is cold, and reports whether it is. It does no I/O. The key's shard is
 // locked, or the Tx has no lock.
-func (t *Tx) Prefetch(f *Fetch, db int, k Key) (cold bool) {
+func (t *Tx) Prefetch(f *Fetch, db int, k Key) (cold bool) { return t.prefetch(f, db, k, false) }
+
+// PrefetchAhead is Prefetch for a later command. It leaves out a large value, and reports whether f has the value.
+func (t *Tx) PrefetchAhead(f *Fetch, db int, k Key) bool { return t.prefetch(f, db, k, true) }
+
+func (t *Tx) prefetch(f *Fetch, db int, k Key, ahead bool) (added bool) {
 	t.withStub(db, k, func(stub Item) {
-		cold = true
 		a := stub.addr()
+		f.maxAhead = int(min(max(t.s.MaxMemory()/aheadShare, minAheadBytes), maxAheadBytes))
+		if added = !ahead || int(a.Len) <= f.maxAhead; !added {
+			return
+		}
 		e, known := f.reads[a]
 		if known && e.round == f.round {
 			return
@@ -88,7 +113,7 @@ func (t *Tx) Prefetch(f *Fetch, db int, k Key) (cold bool) {
 		f.reads[a] = fetched{e.read, f.round}
 		f.count, f.bytes = f.count+1, f.bytes+int(a.Len)
 	})
-	return cold
+	return added
 }
 
 // NextRound begins the prefetching for a command. The next Start drops the values that are not prefetched again.
@@ -98,7 +123,9 @@ func (f *Fetch) NextRound() { f.round, f.count, f.bytes = f.round+1, 0, 0 }
 func (f *Fetch) NeedsDisk() bool { return len(f.unstarted) > 0 }
 
 // Full reports whether this round has prefetched enough, so that the dispatcher should look no further ahead.
-func (f *Fetch) Full() bool { return f.count >= aheadValues || f.bytes >= aheadBytes }
+func (f *Fetch) Full() bool {
+	return f.count >= aheadValues || f.bytes >= max(f.maxAhead, minAheadBytes)
+}
 
 // Start reads the prefetched values concurrently, and calls done when all reads are complete. While it is Running, a
 // further Start only replaces done. done must not block.

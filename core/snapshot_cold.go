@@ -4,6 +4,9 @@ package core
 
 import (
 	"bytes"
+	"fmt"
+	"strconv"
+	"strings"
 	"sync"
 
 	"github.com/cachesrv/cachesrv/core/internal/coldlog"
@@ -14,6 +17,28 @@ import (
 type coldQueue struct {
 	mu    sync.Mutex // guards stubs; taken under a shard's or the snapshot's lock
 	stubs []coldStub
+
+	unreadable []*ColdError // belongs to the goroutine of Run
+}
+
+// maxUnreadableListed is the number of unreadable keys at which a snapshot stops. It reads on until then, although it
+// is going to fail, because an operator has to delete all of them.
+const maxUnreadableListed = 1000
+
+// Omission is what snapshots do about values that cannot be read from the disk tier.
+type Omission int32
+
+const (
+	OmitEvicted   Omission = iota // evict the key and omit it; fail if it cannot be evicted now
+	OmitEvictable                 // omit the keys that the policy covers, although they stay in the store
+	OmitAll
+)
+
+// OmitUnreadable sets the Omission. Unless it is OmitEvicted, the journal's later records may not apply to a snapshot.
+func (s *Store) OmitUnreadable(o Omission) {
+	if s.tier != nil {
+		s.tier.omission.Store(int32(o))
+	}
 }
 
 type coldStub struct {
@@ -69,6 +94,25 @@ func (n *Snapshot) readCold(least int) {
 		}
 		n.readAsked()
 	}
+	if least == 1 { // the end of the walk
+		n.failIfUnreadable(1)
+	}
+}
+
+// failIfUnreadable fails the snapshot, naming the unreadable keys, if there are at least least.
+func (n *Snapshot) failIfUnreadable(least int) {
+	list := n.cold.unreadable
+	switch {
+	case len(list) < least:
+	case len(list) == 1:
+		n.fail(list[0])
+	default:
+		var others []string
+		for _, e := range list[1:] {
+			others = append(others, strconv.QuoteToASCII(e.Key))
+		}
+		n.fail(fmt.Errorf("%w; also unreadable: %s", list[0], strings.Join(others, " ")))
+	}
 }
 
 func (n *Snapshot) sinkCold(batch []coldStub) {
@@ -85,17 +129,32 @@ func (n *Snapshot) sinkCold(batch []coldStub) {
 	<-done
 	for i, c := range batch {
 		k := n.s.Key(c.stub.Name())
-		switch it, err := ti.copyFrom(reads[i], c.stub, k.Hash); {
-		case err != nil && !n.evictUnreadable(c, k):
+		it, err := ti.copyFrom(reads[i], c.stub, k.Hash, patient)
+		switch {
+		case err != nil && !err.damaged():
 			n.fail(err)
+		case err != nil && !n.omits(c.stub) && !n.evictUnreadable(c, k):
+			n.cold.unreadable = append(n.cold.unreadable, err)
 		case err != nil:
 		case n.apart.takes(it):
 			n.sinkApart(c.db, it)
 		default:
 			n.sinkOne(c.db, it)
 		}
+		n.s.freeCopy(it)
 		reads[i].Release()
 	}
+	n.failIfUnreadable(maxUnreadableListed)
+}
+
+// omits reports whether an unreadable key is left out without being evicted.
+func (n *Snapshot) omits(stub Item) bool {
+	o := Omission(n.s.tier.omission.Load())
+	omitted := o == OmitAll || o == OmitEvictable && n.s.evictable(stub)
+	if omitted {
+		n.s.tier.counts.lost.Add(1)
+	}
+	return omitted
 }
 
 // evictUnreadable evicts a key whose value cannot be read, so that the snapshot may omit it. That requires an unchanged
@@ -112,4 +171,9 @@ func (n *Snapshot) evictUnreadable(c coldStub, k Key) bool {
 	}
 	n.s.evictUnreadable(c.db, k, &p, it)
 	return true
+}
+
+// OmitsUnreadable reports whether the Omission is other than OmitEvicted.
+func (s *Store) OmitsUnreadable() bool {
+	return s.tier != nil && Omission(s.tier.omission.Load()) != OmitEvicted
 }

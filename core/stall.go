@@ -101,6 +101,9 @@ type TierHealth struct {
 	Stalled    time.Duration // for how long a write has been running, or no pending read has completed
 	Unreadable int           // values whose last read failed; counted up to a few thousand
 	Failing    bool          // a read has failed within the last ten seconds
+
+	Unwritable time.Duration // for how long writes have been failing; 0 if the last one succeeded
+	Undersized bool          // the file system has no room for TierOptions.Size
 }
 
 const failingFor = 10 * time.Second
@@ -108,6 +111,7 @@ const failingFor = 10 * time.Second
 // tierHealth is what TierHealth is made from.
 type tierHealth struct {
 	writing stopwatch
+	refused stopwatch                   // runs while writes fail
 	failed  stopwatch                   // started by each failed read
 	keep    atomic.Pointer[func() bool] // see KeepUnreadable
 
@@ -130,8 +134,12 @@ func (s *Store) TierHealth() TierHealth {
 		h.reading.start()
 	}
 	h.mu.Unlock()
-	return TierHealth{Stalled: max(h.writing.elapsed(), h.reading.elapsed()), Unreadable: log.Unreadable(),
-		Failing: h.failed.began.Load() != nil && h.failed.elapsed() < failingFor}
+	health := TierHealth{Stalled: max(h.writing.elapsed(), h.reading.elapsed()), Unreadable: log.Unreadable(),
+		Failing: h.failed.began.Load() != nil && h.failed.elapsed() < failingFor, Undersized: log.Undersized()}
+	if s.tier.failing.Load() {
+		health.Unwritable = max(h.refused.elapsed(), 1)
+	}
+	return health
 }
 
 // KeepUnreadable sets a function that decides whether keys with unreadable values must stay, although the policy would
@@ -157,9 +165,11 @@ func (s *Store) ForgetReadErrors() {
 
 // readFailed records and reports that a stub's value is unreadable.
 func (ti *tier) readFailed(stub Item, err error) *ColdError {
-	ti.log.MarkUnreadable(stub.addr())
-	ti.health.failed.start()
 	failure := coldError(stub, err)
+	if failure.damaged() {
+		ti.log.MarkUnreadable(stub.addr())
+		ti.health.failed.start()
+	}
 	ti.report(failure)
 	return failure
 }

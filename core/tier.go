@@ -32,8 +32,6 @@ type TierOptions struct {
 // ErrCongested means that a write has to wait until values have moved to disk; see Store.OnRoom.
 var ErrCongested = errors.New("core: waiting for the disk tier")
 
-var errHung = errors.New("the disk does not respond")
-
 const (
 	// The worker keeps this share of the memory limit free, so that writers rarely wait for it.
 	headroomShare = 32
@@ -62,8 +60,12 @@ type tier struct {
 
 	// work makes its holder the log's writer, and guards mover. It is taken inside the store and before the evictor's and
 	// the shards' locks. Its holder may leave the store, but never enters it.
-	work sync.Mutex
+	work timedMutex
 	mover
+
+	copies      []bodyCopies // by shard
+	copiedBytes atomic.Int64 // of all of them
+	omission    atomic.Int32 // see OmitUnreadable
 
 	stalled   atomic.Bool  // the last attempt to demote failed, so writers evict or are refused instead of waiting
 	exhausted atomic.Bool  // ... because memory holds no value that can move
@@ -81,6 +83,29 @@ type tier struct {
 	counts     struct{ promoted, syncReads, lost, throttled atomic.Int64 }
 }
 
+// timedMutex is a mutex whose holder may be stuck in I/O. It has a capacity of one.
+type timedMutex chan struct{}
+
+func (m timedMutex) Lock()   { m <- struct{}{} }
+func (m timedMutex) Unlock() { <-m }
+
+// lockWithin reports whether it has got the lock.
+func (m timedMutex) lockWithin(d time.Duration) bool {
+	select {
+	case m <- struct{}{}:
+		return true
+	default:
+	}
+	timeout := time.NewTimer(d)
+	defer timeout.Stop()
+	select {
+	case m <- struct{}{}:
+		return true
+	case <-timeout.C:
+		return false
+	}
+}
+
 // OpenTier enables data tiering. Call it before the store is used, and before Begin. The store must have been opened
 // with Options.Later and without a memory file.
 func (s *Store) OpenTier(o TierOptions) error {
@@ -90,11 +115,12 @@ func (s *Store) OpenTier(o TierOptions) error {
 	if o.FS == nil {
 		o.FS = vfs.OS
 	}
-	log, err := coldlog.Open(coldlog.Options{FS: o.FS, Dir: o.Dir, Size: o.Size, Encrypt: o.Encrypt, Spawn: s.spawn})
+	log, err := coldlog.Open(coldlog.Options{FS: o.FS, Dir: o.Dir, Size: o.Size, Encrypt: o.Encrypt, Spawn: s.spawn, Account: s.AddDerived})
 	if err != nil {
 		return fmt.Errorf("cannot open the disk tier: %w", err)
 	}
 	s.tier = &tier{s: s, log: log, stress: o.Stress, minValue: max(o.MinValue, 1), onError: o.OnError, wake: make(chan struct{}, 1),
+		work: make(timedMutex, 1), copies: make([]bodyCopies, len(s.shards)),
 		recent: make([]atomic.Uint32, min(max(s.MaxMemory()/bytesPerRecentRead, minRecentReads), maxRecentReads))}
 	return nil
 }
@@ -121,19 +147,22 @@ func (ti *tier) begin() {
 	ti.s.spawn("tier", ti.run)
 }
 
-// awaitStop waits for the worker, after the store's stop. It returns false if the worker is stuck in I/O.
+// awaitStop waits for the worker and for the disk, after the store's stop. It returns false if I/O is stuck.
 func (ti *tier) awaitStop() bool {
-	if ti.stopped == nil {
-		return true
-	}
 	timeout := time.NewTimer(hungAfter)
 	defer timeout.Stop()
-	select {
-	case <-ti.stopped:
-		return true
-	case <-timeout.C:
+	if ti.stopped != nil {
+		select {
+		case <-ti.stopped:
+		case <-timeout.C:
+			return false
+		}
+	}
+	if !ti.work.lockWithin(hungAfter) {
 		return false
 	}
+	ti.work.Unlock()
+	return !ti.log.Overdue()
 }
 
 func (ti *tier) report(err error) {
@@ -153,9 +182,9 @@ func (ti *tier) readRecently(hash uint64) bool {
 	return true
 }
 
-func (ti *tier) promoted(bytes int) {
+func (ti *tier) promoted(bytes int64) {
 	ti.counts.promoted.Add(1)
-	ti.admitted(int64(bytes))
+	ti.admitted(bytes)
 	ti.notice(0)
 }
 
@@ -269,7 +298,7 @@ func (ti *tier) spill(t *Tx, need int64, mayEvict bool) bool {
 		if ti.exhausted.Load() || ti.hung.Load() || ti.s.fixed()+need > ti.s.evictor.limit.Load() {
 			return false
 		}
-		switch ti.move(t, mayEvict, false) {
+		switch ti.assist(t, mayEvict) {
 		case stepStalled:
 			return false
 		case stepBlocked:
@@ -279,15 +308,44 @@ func (ti *tier) spill(t *Tx, need int64, mayEvict bool) bool {
 	return true
 }
 
-// move does one step and the I/O that it asks for. With leave it leaves the store before the I/O.
-func (ti *tier) move(t *Tx, mayEvict, leave bool) stepResult {
+// move does one step for the worker, leaves the store, and does the I/O that the step asks for.
+func (ti *tier) move(t *Tx, mayEvict bool) stepResult {
 	ti.work.Lock()
 	defer ti.work.Unlock()
 	result := ti.step(t, mayEvict)
-	if leave {
-		t.Leave()
-	}
+	t.Leave()
 	return ti.finish(result)
+}
+
+// assist is move for a command, which stays in the store. The I/O runs on a goroutine of its own, so that the command
+// can give up on a disk that does not respond.
+func (ti *tier) assist(t *Tx, mayEvict bool) stepResult {
+	if !ti.work.lockWithin(hungAfter) {
+		return stepStalled
+	}
+	handedOver := false
+	defer func() {
+		if !handedOver {
+			ti.work.Unlock()
+		}
+	}()
+	result := ti.step(t, mayEvict)
+	if handedOver = result == stepFlush || result == stepCompact; !handedOver {
+		return ti.finish(result)
+	}
+	done, timeout := make(chan struct{}), time.NewTimer(hungAfter)
+	defer timeout.Stop()
+	ti.s.spawn("tier I/O", func() {
+		defer close(done)
+		defer ti.work.Unlock()
+		ti.finish(result)
+	})
+	select {
+	case <-done:
+		return result
+	case <-timeout.C:
+		return stepStalled
+	}
 }
 
 // finish does the I/O that a step has asked for. ti.work is held.
@@ -298,13 +356,26 @@ func (ti *tier) finish(result stepResult) stepResult {
 	case stepFlush:
 		ti.withDisk(ti.flush)
 	case stepCompact:
-		ti.withDisk(func() error { return errors.Join(ti.log.ReadBlock(), ti.log.DeleteDead()) })
+		ti.withDisk(ti.compact)
 	}
 	return result
 }
 
+// compact reads the next block for compaction. It retries a write for which a deleted segment may have made space.
+func (ti *tier) compact() error {
+	err := ti.log.ReadBlock()
+	retry := ti.log.OutOfSpace() && ti.log.HasDead()
+	if err = errors.Join(err, ti.log.DeleteDead()); retry {
+		err = errors.Join(err, ti.flush())
+	}
+	return err
+}
+
 func (ti *tier) flush() error {
 	err := ti.log.Flush()
+	if err != nil && !ti.failing.Load() {
+		ti.health.refused.start()
+	}
 	ti.failing.Store(err != nil)
 	ti.stalled.Store(err != nil)
 	if err != nil {
@@ -321,7 +392,7 @@ func (ti *tier) withDisk(io func() error) {
 	watchdog := time.AfterFunc(hungAfter, func() {
 		defer close(fired)
 		ti.giveUp()
-		ti.report(errHung)
+		ti.report(coldlog.ErrHung)
 	})
 	if err := io(); err != nil {
 		ti.report(err)
@@ -352,8 +423,9 @@ func (ti *tier) run() {
 		case <-ti.s.stop:
 			return
 		case <-ti.wake:
+			ti.tidy(t)
 		case <-tick.C:
-			if !ti.maintain() {
+			if ti.tidy(t); !ti.maintain() {
 				continue
 			}
 		}
@@ -367,36 +439,49 @@ func (ti *tier) run() {
 	}
 }
 
-// maintain retries a failed write and deletes unused segments. It reports whether the worker should try to demote.
+// tidy frees the copies of bodies that their users have left behind.
+func (ti *tier) tidy(t *Tx) {
+	if ti.copiedBytes.Load() > 0 {
+		t.Enter()
+		defer t.Leave()
+		ti.freeAllCopies()
+	}
+}
+
+// maintain deletes unused segments, measures the file system, and retries a failed write. It reports whether the worker
+// should try to demote or to compact.
 func (ti *tier) maintain() bool {
 	ti.work.Lock()
 	defer ti.work.Unlock()
 	if ti.log.HasDead() { // first, since it may free the space that the write lacks
 		ti.withDisk(ti.log.DeleteDead)
 	}
-	if ti.failing.Load() {
+	if ti.withDisk(ti.log.Measure); ti.failing.Load() {
 		ti.withDisk(ti.flush)
 	}
-	return ti.short(0, workStarts) && (!ti.exhausted.Load() || time.Now().After(ti.searchAfter))
+	return ti.log.OutOfSpace() || ti.short(0, workStarts) && (!ti.exhausted.Load() || time.Now().After(ti.searchAfter))
 }
 
-// relieve moves values to disk until the headroom is free again.
+// relieve moves values to disk until the headroom is free again. On a full file system it compacts until it can.
 func (ti *tier) relieve(t *Tx) {
 	s := ti.s
-	for ti.short(ti.wanted.Load(), workEnds) && !ti.failing.Load() {
+	for ti.log.OutOfSpace() || ti.short(ti.wanted.Load(), workEnds) && !ti.failing.Load() {
 		select {
 		case <-s.stop:
 			return
 		default:
 		}
+		ti.tidy(t)
 		t.Enter()
-		result := ti.move(t, s.sweeps(), true)
+		result := ti.move(t, s.sweeps() && ti.short(ti.wanted.Load(), workEnds))
 		if s.listener != nil {
 			s.listener.Quiet()
 		}
 		switch {
 		case result == stepStalled:
-			s.Shrink()
+			if !ti.failing.Load() { // see evictVictims
+				s.Shrink()
+			}
 			return
 		case result == stepBlocked:
 			time.Sleep(time.Millisecond)
@@ -413,7 +498,7 @@ type TierStats struct {
 	LiveBytes int64 // of their records
 	Capacity  int64 // the most LiveBytes
 	FileBytes int64 // with garbage
-	Size      int64 // the most FileBytes
+	Size      int64 // the most FileBytes: TierOptions.Size, or what the file system has room for
 	Failing   bool  // writes to the disk fail, or do not return
 
 	Demoted, DemotedBytes int64 // values moved to disk
@@ -429,7 +514,7 @@ type TierStats struct {
 	Rewritten                                           int64 // records moved by compaction
 
 	ReadErrors, WriteErrors, ChecksumErrors int64
-	Lost                                    int64 // keys evicted because their values were unreadable
+	Lost                                    int64 // keys evicted, or omitted from a snapshot, because their values were unreadable
 }
 
 // TierStats returns the zero value without a tier.

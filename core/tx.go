@@ -65,6 +65,7 @@ type Tx struct {
 	access   ValueAccess
 	fetch    *Fetch
 	prepared map[coldlog.Addr]*coldlog.Read // what Prepare has read and not promoted
+	copied   bool                           // it has made copies of cold bodies since DropCopies
 }
 
 // NewTx makes a worker's handle.

@@ -3,7 +3,6 @@
 package coldlog
 
 import (
-	"math"
 	"time"
 
 	"github.com/cachesrv/cachesrv/core/vfs"
@@ -28,7 +27,7 @@ type compaction struct {
 // Record is a record that compaction has found. It may be garbage, and only its checksum tells whether it is intact.
 type Record struct {
 	Addr  Addr
-	Owner Owner
+	Owner Owner // the current one; see Reassign
 }
 
 // CanCompact reports whether ReadBlock would make progress.
@@ -120,7 +119,8 @@ func (l *Log) NextRecord() (Record, bool) {
 	if len(c.rest) >= headerBytes {
 		// Padding has the length 0. After a damaged length, the rest of the block cannot be parsed.
 		if n, o := decodeHeader(c.rest); n > 0 && int64(n) <= int64(len(c.rest)-l.recordBytes(0)) {
-			return Record{Addr{c.seg.id, uint32(c.scanned), n}, o}, true
+			a := Addr{c.seg.id, uint32(c.scanned), n}
+			return Record{a, l.ownerOf(a, o)}, true
 		}
 	}
 	c.scanned += int64(len(c.rest))
@@ -136,8 +136,10 @@ func (l *Log) Skip(r Record) {
 
 // RoomToRewrite is RoomFor for Rewrite, which may use the reserved space.
 func (l *Log) RoomToRewrite(r Record) Room {
-	switch {
-	case l.fileBytes.Load()+int64(l.recordBytes(int(r.Addr.Len))+vfs.DirectAlign) > l.rewriteLimit():
+	switch after := l.fileBytes.Load() + int64(l.recordBytes(int(r.Addr.Len))+vfs.DirectAlign); {
+	case l.OutOfSpace() || after > l.available.Load():
+		return NoSpace
+	case after > l.rewriteLimit():
 		return Full
 	case !l.blockTakes(int(r.Addr.Len)):
 		return NeedFlush
@@ -145,23 +147,29 @@ func (l *Log) RoomToRewrite(r Record) Room {
 	return Available
 }
 
-// rewriteLimit is the size, unless the segment predates a Resize: the files may then exceed the size already, and the
+// rewriteLimit is the size, unless the segment predates a change of it: the files may then exceed the size already, and the
 // reserve may be too small for it.
 func (l *Log) rewriteLimit() int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.compaction.seg.id <= l.resizedAt {
-		return math.MaxInt64
+		return unlimited
 	}
 	return l.size.Load()
+}
+
+// Take passes over the current record and returns its value, which is valid until the next ReadBlock.
+func (l *Log) Take(r Record) ([]byte, error) {
+	record := l.compaction.rest[:l.recordBytes(int(r.Addr.Len))]
+	l.Skip(r)
+	_, written := decodeHeader(record)
+	return l.decode(record, r.Addr, written.Hash)
 }
 
 // Rewrite appends the current record again, releases it, and returns the new address. A damaged record stays where it
 // is, so that a read of it fails too.
 func (l *Log) Rewrite(r Record) (Addr, error) {
-	record := l.compaction.rest[:l.recordBytes(int(r.Addr.Len))]
-	l.Skip(r)
-	value, err := l.decode(record, r.Addr, r.Owner.Hash)
+	value, err := l.Take(r)
 	if err != nil {
 		return r.Addr, err
 	}

@@ -9,8 +9,9 @@
 // when all its records are released and no read has it pinned. Compaction releases the records of the emptiest
 // segment by having the store append them again.
 //
-// The log does not survive the process, so it is never synced. The methods in write.go and compact.go are for one
-// goroutine at a time, the writer. All others may be called concurrently. Log.mu is a leaf lock, never held during I/O.
+// The log does not survive the process, so it is never synced. Measure and the methods in write.go and compact.go are
+// for one goroutine at a time, the writer. All others may be called concurrently. Log.mu is a leaf lock, never held
+// during I/O.
 package coldlog
 
 import (
@@ -58,17 +59,26 @@ type Options struct {
 	Size    int64 // the limit on the total size of the files
 	Encrypt bool  // with a random key that exists only in this process
 	Spawn   func(name string, f func())
+	Account func(bytes int64) // counts the memory that grows with the records, and must not block; may be nil
 }
 
 // Log is an open log.
 type Log struct {
-	fs                 vfs.FS
-	dir                string
-	lock               io.Closer
-	size, segmentBytes atomic.Int64 // changed by Resize
-	sector             int          // the alignment of reads
-	aead               cipher.AEAD  // nil without encryption
-	queue              *vfs.ReadQueue
+	fs      vfs.FS
+	dir     string
+	lock    io.Closer   // only the writer replaces it
+	sector  int         // the alignment of reads
+	aead    cipher.AEAD // nil without encryption
+	queue   *vfs.ReadQueue
+	account func(bytes int64)
+
+	// These are changed under mu. available is what the files could take of their file system, and size the limit that
+	// is in effect.
+	configured, available, size, segmentBytes atomic.Int64
+	undersized                                atomic.Bool
+
+	outOfSpace atomic.Bool
+	overdue    atomic.Int64 // reads that Await has given up on, and that are still running
 
 	mu        sync.Mutex // guards the fields below and those of segments; only the writer changes block
 	segments  map[uint32]*segment
@@ -76,7 +86,9 @@ type Log struct {
 	block     block
 	lastID    uint32
 	longPins  int    // of all segments
-	resizedAt uint32 // lastID at the last Resize
+	resizedAt uint32 // lastID when the size was last set or lowered
+
+	reassigned map[Addr]Owner // see Reassign
 
 	unreadable    map[Addr]struct{} // see MarkUnreadable
 	anyUnreadable atomic.Bool       // it may have entries; changed under mu
@@ -117,36 +129,24 @@ func Open(o Options) (*Log, error) {
 	if o.Size < MinSize {
 		return nil, fmt.Errorf("the size is %d bytes, and must be at least %d", o.Size, MinSize)
 	}
-	if err := o.FS.MkdirAll(o.Dir, 0o700); err != nil {
+	l := &Log{fs: o.FS, dir: o.Dir, account: o.Account, segments: map[uint32]*segment{}}
+	if l.account == nil {
+		l.account = func(int64) {}
+	}
+	l.configured.Store(o.Size)
+	if err := l.lockDir(); err != nil {
 		return nil, err
 	}
-	lock, err := o.FS.Lock(filepath.Join(o.Dir, lockName))
-	if errors.Is(err, vfs.ErrLocked) {
-		return nil, fmt.Errorf("%s is in use by another server: %w", o.Dir, err)
-	}
-	if err != nil {
-		return nil, err
-	}
-	l := &Log{fs: o.FS, dir: o.Dir, lock: lock, segments: map[uint32]*segment{}}
-	l.Resize(o.Size)
-	if err = l.deleteFiles(); err == nil && o.Encrypt {
+	err := errors.Join(l.deleteFiles(), l.Measure())
+	if err == nil && o.Encrypt {
 		l.aead, err = newCipher()
 	}
 	if err != nil {
-		return nil, errors.Join(err, lock.Close())
+		return nil, errors.Join(err, l.lock.Close())
 	}
 	l.sector = l.probeSector()
 	l.queue = vfs.NewReadQueue(o.Spawn)
 	return l, nil
-}
-
-// Resize changes the size, to MinSize at least. Files beyond it shrink as the writer makes room for new records.
-func (l *Log) Resize(size int64) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.resizedAt = l.lastID
-	l.size.Store(max(size, MinSize))
-	l.segmentBytes.Store(min(max(size/segmentsPerLog, minSegment), maxSegment) &^ (vfs.DirectAlign - 1))
 }
 
 func newCipher() (cipher.AEAD, error) {
@@ -168,6 +168,9 @@ func (l *Log) path(id uint32) string { return filepath.Join(l.dir, fileName(id))
 // deleteFiles deletes all segments in the directory, and nothing else.
 func (l *Log) deleteFiles() error {
 	entries, err := l.fs.ReadDir(l.dir)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
 	for _, e := range entries {
 		if name := e.Name(); len(name) == len(fileName(0)) && strings.HasPrefix(name, filePrefix) && strings.HasSuffix(name, fileSuffix) {
 			err = errors.Join(err, l.fs.Remove(filepath.Join(l.dir, name)))
@@ -228,6 +231,7 @@ func (l *Log) Release(a Addr) {
 	s := l.segments[a.Segment]
 	s.live, s.released = s.live-n, s.released+n
 	delete(l.unreadable, a)
+	l.forgetOwner(a)
 	l.retireIfUnused(s)
 }
 

@@ -3,9 +3,11 @@
 package coldlog
 
 import (
+	"errors"
 	"fmt"
 	"math/bits"
 	"sync"
+	"time"
 
 	"github.com/cachesrv/cachesrv/core/vfs"
 )
@@ -22,30 +24,54 @@ type Read struct {
 	err     error
 	request vfs.ReadRequest
 	batch   *Batch
+
+	abandoned bool // by Await; all other fields then belong to the read queue
 }
+
+// ErrHung reports a disk that has not answered in time. It says nothing about the record.
+var ErrHung = errors.New("the disk does not respond")
 
 // reads are idle Reads by the logarithm of their buffer's size. Those of larger values are left to the collector.
 var reads [21]sync.Pool
+
+// bufferBytes is the size of the buffer for n bytes.
+func bufferBytes(n int) int {
+	if class := bits.Len(uint(n - 1)); class < len(reads) {
+		return 1 << class
+	}
+	return n
+}
 
 func newRead(n int) *Read {
 	if class := bits.Len(uint(n - 1)); class < len(reads) {
 		if r, ok := reads[class].Get().(*Read); ok {
 			return r
 		}
-		n = 1 << class
 	}
-	r := &Read{buf: vfs.AlignedBuffer(n)}
+	r := &Read{buf: vfs.AlignedBuffer(bufferBytes(n))}
 	r.request.Done = r.completed
 	return r
+}
+
+// layout returns where in its buffer the read of a record starts, its length, and the record's offset within it.
+func (l *Log) layout(a Addr, headroom int) (start, span, skew int) {
+	round := func(n int) int { return (n + l.sector - 1) &^ (l.sector - 1) }
+	skew = int(a.Offset) & (l.sector - 1)
+	return round(headroom), round(skew + l.recordBytes(int(a.Len))), skew
+}
+
+// ReadBytes is the memory that NewRead takes.
+func (l *Log) ReadBytes(a Addr, headroom int) int {
+	const overhead = 256 // the Read, and its entry in a map
+	start, span, _ := l.layout(a, headroom)
+	return bufferBytes(start+span) + overhead
 }
 
 // NewRead prepares the read of a record that is live or pinned; it may be released afterwards. The buffer will have at
 // least headroom bytes before the value. If the record is still in memory, the read is complete at once.
 func (l *Log) NewRead(a Addr, headroom int) *Read {
-	round := func(n int) int { return (n + l.sector - 1) &^ (l.sector - 1) }
-	skew, n := int(a.Offset)&(l.sector-1), l.recordBytes(int(a.Len))
-	start, span := round(headroom), round(skew+n)
-	r := newRead(start + span)
+	start, span, skew := l.layout(a, headroom)
+	r, n := newRead(start+span), l.recordBytes(int(a.Len))
 	r.l, r.addr, r.at = l, a, start+skew
 	l.counters.reads.Add(1)
 	l.counters.bytesRead.Add(int64(a.Len))
@@ -63,7 +89,36 @@ func (l *Log) NewRead(a Addr, headroom int) *Read {
 }
 
 // Pending reports whether the disk has yet to be read.
-func (r *Read) Pending() bool { return r.pending }
+func (r *Read) Pending() bool { return !r.abandoned && r.pending }
+
+// Await reads a pending record, and waits for at most a timeout. After that Value returns ErrHung, and so does every
+// later Await of the log, at once, until the disk has answered.
+func (r *Read) Await(timeout time.Duration) {
+	if !r.Pending() {
+		return
+	}
+	l := r.l
+	if l.Overdue() {
+		r.completed(0, ErrHung)
+		return
+	}
+	var b Batch
+	done := make(chan struct{})
+	b.Start(r)
+	b.OnDone(func() { close(done) })
+	timer := time.NewTimer(timeout)
+	defer timer.Stop()
+	select {
+	case <-done:
+	case <-timer.C:
+		r.abandoned = true
+		l.overdue.Add(1)
+		b.OnDone(func() { l.overdue.Add(-1) })
+	}
+}
+
+// Overdue reports whether a read that Await has given up on is still running.
+func (l *Log) Overdue() bool { return l.overdue.Load() > 0 }
 
 // completed ends the access to the disk.
 func (r *Read) completed(_ int, err error) {
@@ -83,6 +138,9 @@ func (r *Read) completed(_ int, err error) {
 // Value returns a buffer that ends with the verified value; the caller may overwrite what precedes the value. hash is
 // that of the record's Owner. If the read is pending, Value waits for the disk.
 func (r *Read) Value(hash uint64) ([]byte, error) {
+	if r.abandoned {
+		return nil, ErrHung
+	}
 	if r.pending {
 		r.completed(r.request.File.ReadAt(r.request.Buf, r.request.Offset))
 	}
@@ -106,6 +164,9 @@ func (r *Read) Value(hash uint64) ([]byte, error) {
 
 // Release ends the use of the Read and of its buffer. It is optional once the read is no longer pending.
 func (r *Read) Release() {
+	if r.abandoned {
+		return
+	}
 	if r.pending {
 		r.l.endRead(r.addr)
 	}

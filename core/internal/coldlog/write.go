@@ -30,6 +30,7 @@ const (
 	NeedFlush           // the block is full
 	NeedCompaction      // the files are at their limit, and hold garbage
 	Full                // records have to be released
+	NoSpace             // the file system has no room even for compaction
 )
 
 func padded(n int) int { return (n + vfs.DirectAlign - 1) &^ (vfs.DirectAlign - 1) }
@@ -128,8 +129,12 @@ func (l *Log) Flush() error {
 	data := b.data[:padded(len(b.data))]
 	clear(data[len(b.data):])
 	err := l.write(b.seg, data)
+	l.outOfSpace.Store(isOutOfSpace(err))
 	if l.torn = err != nil; l.torn {
 		l.counters.writeErrors.Add(1)
+		if l.OutOfSpace() {
+			return errors.Join(err, l.Measure())
+		}
 		return err
 	}
 	l.counters.bytesWritten.Add(int64(len(data)))
@@ -147,6 +152,9 @@ func (l *Log) Flush() error {
 
 func (l *Log) write(s *segment, data []byte) error {
 	if s.file == nil { // readers use the field only once a block has been written
+		if err := l.Measure(); err != nil {
+			return err
+		}
 		f, err := l.fs.Open(l.path(s.id), os.O_RDWR|os.O_CREATE|os.O_TRUNC|vfs.Direct, 0o600)
 		if err != nil {
 			return err
@@ -176,7 +184,10 @@ func (l *Log) DeleteDead() (err error) {
 	l.dead = nil
 	l.mu.Unlock()
 	for _, s := range dead {
-		err = errors.Join(err, s.file.Close(), l.fs.Remove(l.path(s.id)))
+		err = errors.Join(err, s.file.Close())
+		if failure := l.fs.Remove(l.path(s.id)); !errors.Is(failure, os.ErrNotExist) {
+			err = errors.Join(err, failure)
+		}
 		l.fileBytes.Add(-s.size)
 		l.counters.deletedFiles.Add(1)
 	}
