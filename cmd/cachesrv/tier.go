@@ -26,6 +26,10 @@ func openTier(s *config.Settings, store *core.Store, log hclog.Logger) error {
 	switch {
 	case err == nil:
 		log.Info("Data tiering is enabled", "tier-dir", dir, "tier-size", s.Int("tier-size"))
+		if store.TierHealth().Undersized {
+			log.Warn("The file system of tier-dir has no room for tier-size. The tier is limited to the free space",
+				"tier-size", s.Int("tier-size"), "limit", store.TierStats().Size)
+		}
 	case s.TierIsOptional():
 		log.Error("Data tiering is disabled: values that do not fit into memory are evicted", "error", err)
 	default:

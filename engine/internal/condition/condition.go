@@ -26,12 +26,15 @@ const (
 	AOFFailing      Name = "aof-failing"
 	SnapshotFailing Name = "snapshot-failing"
 	TierUnreadable  Name = "tier-unreadable"
+	TierUnwritable  Name = "tier-unwritable"
+	TierUndersized  Name = "tier-undersized"
 	OverMemory      Name = "over-memory"
 	Indexing        Name = "indexing"
 )
 
 // names is the order of a List. The reason of Group quotes the conditions that follow it.
-var names = []Name{Loading, Group, Stopping, Starting, ReplicaFault, Stalled, DiskStalled, AOFFailing, SnapshotFailing, TierUnreadable, OverMemory, Indexing}
+var names = []Name{Loading, Group, Stopping, Starting, ReplicaFault, Stalled, DiskStalled, AOFFailing, SnapshotFailing, TierUnreadable,
+	TierUnwritable, TierUndersized, OverMemory, Indexing}
 
 // Election is how a condition affects the server's chances of promotion. Greater is worse.
 type Election uint8

@@ -85,6 +85,18 @@ func (s *Set) WatchStore(store *core.Store, timeout Timeout, replicated func() b
 		// A primary that cannot hand over still serves its other keys.
 		return Condition{Name: TierUnreadable, Reason: "values on the disk of the data tier cannot be read",
 			NotReady: h.Failing || !s.IsPrimary(), Election: Last, StepDown: true}
+	}, func() Condition {
+		d := store.TierHealth().Unwritable
+		if d == 0 {
+			return Condition{}
+		}
+		return Condition{Name: TierUnwritable, Reason: "the disk of the data tier cannot be written, so keys are evicted or writes refused",
+			Election: Last, StepDown: timeout.Expired(d)}
+	}, func() Condition {
+		if !store.TierHealth().Undersized {
+			return Condition{}
+		}
+		return Condition{Name: TierUndersized, Reason: "the file system of the data tier has no room for tier-size, so the tier holds less data"}
 	})
 }
 
