@@ -109,22 +109,39 @@ func (s *state) isCopy(k core.Key) bool {
 	return s.server.Store.Hidden(k) || s.server.Shards != nil && s.server.Shards.Foreign(k.Slot())
 }
 
+// AcceptsColdItems implements core.ColdObserver: only a rule with values reads the disk.
+func (*state) AcceptsColdItems() {}
+
+// ReadsRemoved implements core.RemovalReader.
+func (s *state) ReadsRemoved(db int, it core.Item) bool {
+	return it.Bytes() <= maxValue && s.wantsValue(deleted, db, it.Name())
+}
+
+func (s *state) wantsValue(kind, db int, name []byte) bool {
+	return slices.ContainsFunc(s.current(), func(r *rule) bool { return r.withValue && r.on&(1<<kind) != 0 && r.matches(db, name) })
+}
+
 // BeforeChange keeps the value of a key that may be removed as a whole.
 func (s *state) BeforeChange(c core.Change, old core.Item) {
 	if !old.Ok() || c.Effect&core.Replaced == 0 || c.Overwrite {
 		return
 	}
-	kind, ok := s.kindOf(c)
-	if ok && slices.ContainsFunc(s.current(), func(r *rule) bool { return r.withValue && r.on&(1<<kind) != 0 && r.matches(c.DB, c.Key.Name) }) {
+	if kind, ok := s.kindOf(c); ok && s.wantsValue(kind, c.DB, c.Key.Name) {
 		s.values.Store(target{c.DB, string(c.Key.Name)}, s.valueOf(c, old))
 		s.kept.Add(1)
 	}
 }
 
+// valueOf omits a value that is too large, or that cannot be read from the disk tier.
 func (s *state) valueOf(c core.Change, it core.Item) oldValue {
+	size := it.Bytes()
+	var err error
+	if size <= maxValue {
+		it, err = c.ReadCold(it)
+	}
 	switch {
-	case it.Bytes() > maxValue:
-		return oldValue{[]byte("omitted"), command.Number(it.Bytes())}
+	case size > maxValue || err != nil:
+		return oldValue{[]byte("omitted"), command.Number(size)}
 	case it.Type() == core.String:
 		return oldValue{[]byte("value"), bytes.Clone(it.Value())}
 	}
