@@ -30,9 +30,17 @@ func (x *call) tiered(k core.Key, access core.ValueAccess, rest []byte, run func
 		return true, nil
 	}
 	reading := w.Reading()
-	cold := !reading && access != core.Headers && w.Need(x.tx, 0, k)
+	var size core.ColdSize
+	if !reading && access != core.Headers {
+		size = x.tx.ColdSize(0, k)
+	}
+	cold := size.Buffer > 0
+	queued := !w.Reserve(&x.e.working, size.Buffer)
+	if cold && !queued {
+		w.Need(x.tx, 0, k)
+	}
 	grows := access != core.Borrowed && x.cmd.has(flagBody) || cold && access == core.Resident
-	if w.MustRead() || w.MustThrottle(x.tx, grows, itemOverhead+len(k.Name)+len(x.body)) {
+	if queued || w.MustRead() || w.MustThrottle(x.tx, grows, itemOverhead+len(k.Name)+len(x.body)) {
 		if reading || !x.s.datagram && !hasLongKey(x.laterKeys) {
 			x.suspendForTier(rest)
 			return true, nil

@@ -13,6 +13,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/insight"
+	"github.com/cachesrv/cachesrv/engine/internal/budget"
 	"github.com/cachesrv/cachesrv/engine/internal/condition"
 	"github.com/cachesrv/cachesrv/engine/internal/quota"
 )
@@ -25,6 +26,7 @@ type Engine struct {
 	engine.Defaults // there is nothing on the disk
 
 	store    *core.Store
+	working  budget.Budget
 	conf     *config.Settings
 	set      rules
 	log      hclog.Logger
@@ -68,6 +70,7 @@ type Engine struct {
 // New makes the engine over a store.
 func New(store *core.Store, conf *config.Settings, log hclog.Logger) (*Engine, error) {
 	e := &Engine{store: store, conf: conf, set: newRules(conf), log: log, commands: newTable(families), started: time.Now()}
+	e.working.Init(store.MaxMemory)
 	var err error
 	if e.auth, err = newAuth(conf); err != nil {
 		return nil, err
