@@ -36,7 +36,12 @@ func (e host) CompileLibrary(source string) (*script.Library, error) {
 	return e.scripts.compile(source)
 }
 func (e host) StreamLock() sync.Locker { return &e.repl.Replica.Step }
-func (e host) Origin() snapshot.Origin { return e.repl.CurrentOrigin() }
+func (e host) Origin() snapshot.Origin {
+	if e.store.OmitsUnreadable() { // other servers still have the omitted keys, so a partial resync would diverge
+		return snapshot.Origin{}
+	}
+	return e.repl.CurrentOrigin()
+}
 
 func (e host) Server() *engine.Server               { return e.server.Load() }
 func (e host) Stopping() bool                       { return e.stopping.begun() }

@@ -300,7 +300,7 @@ func (c *client) attend(cmd *command.Row, alert uint32) error {
 	switch {
 	case alert&command.AlertUnlogged != 0 && c.refusedUnsaved(cmd):
 		return c.e.unlogged()
-	case alert&command.AlertUnsaved != 0 && c.refusedUnsaved(cmd):
+	case alert&command.AlertUnsaved != 0 && c.refusedUnsaved(cmd) && !c.repairsTier(cmd):
 		return errUnsaved
 	case alert&command.AlertFewReplicas != 0 && c.writes(cmd) && c.e.repl.Primary.TooFew(alert):
 		return replication.ErrFewReplicas

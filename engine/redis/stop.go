@@ -173,7 +173,7 @@ func (e *Engine) saveForEnd(ctx context.Context, w stopWish) error {
 		e.data.GiveUpSave()
 	}
 	e.log.Info("Saving the final RDB snapshot before exiting.")
-	err := e.data.Save(ctx)
+	err := e.saveReadable(ctx, w.force)
 	if err != nil && w.force {
 		e.log.Error("Error trying to save the DB. Exiting anyway, because FORCE was requested.")
 	} else if err != nil {
