@@ -132,7 +132,7 @@ func (r *request) findForQuery() (*entry, error) {
 	}
 	if len(name) >= 8 {
 		if e := r.catalog.Load().entries[string(name[8:])]; e != nil && e.fingerprint == binary.BigEndian.Uint64(name) {
-			return e, nil
+			return r.lookup(e.def.Name, errDiffers)
 		}
 	}
 	return nil, errDiffers

@@ -135,7 +135,7 @@ func cmdCURSOR(r *request) error {
 	a := newArguments(r.Args[1:])
 	a.last = "FT.CURSOR"
 	read := a.choice("READ", "DEL") == 0
-	a.text()
+	name := a.text()
 	id, err := strconv.ParseInt(a.text(), 10, 64)
 	if err != nil {
 		a.invalid("a cursor ID")
@@ -149,6 +149,9 @@ func cmdCURSOR(r *request) error {
 	}
 	if a.err != nil {
 		return a.err
+	}
+	if _, err := r.lookup(name, nil); err != nil {
+		return err
 	}
 	user, _ := r.client().KeyRights(false)
 	c := r.cursors.take(id, user)

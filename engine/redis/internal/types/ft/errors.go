@@ -20,7 +20,7 @@ var (
 	errTimeout      error = command.ReplyError(warnTimeout)
 
 	errOtherDatabase error = command.ReplyError("ERR indexes belong to database 0")
-	errNoPermission  error = command.ReplyError("NOPERM No permissions to delete a key of the index")
+	errNoAccess      error = command.ReplyError("NOPERM No permissions to access the keys with the index's prefixes")
 	errNoTemporary   error = command.ReplyError("NOPERM TEMPORARY needs the permission to run FT.DROPINDEX on all keys with the index's prefixes")
 	errNoProfile     error = command.ReplyError("NOPERM FT.PROFILE needs the permission to read all keys")
 	errNoConfig      error = command.ReplyError("NOPERM FT.CONFIG SET needs the permission to run CONFIG SET")

@@ -83,12 +83,12 @@ func cmdCONFIG(r *request) error {
 
 // FT.DEBUG TTL index
 func cmdDEBUG(r *request) error {
-	e := r.catalog.Load().find(string(r.Args[2]))
+	e, err := r.lookup(string(r.Args[2]), errUnknownIndex)
 	switch {
 	case !command.EqualFold(r.Args[1], "ttl"):
 		return command.ErrSyntax
-	case e == nil:
-		return errUnknownIndex
+	case err != nil:
+		return err
 	case e.def.Temporary == 0:
 		return errors.New("the index is not temporary")
 	}
@@ -101,10 +101,7 @@ func (r *request) indexOfKeys() (*entry, error) {
 	if r.DB != 0 {
 		return nil, errOtherDatabase
 	}
-	if e := r.catalog.Load().find(string(r.Args[1])); e != nil {
-		return e, nil
-	}
-	return nil, errUnknownIndex
+	return r.lookup(string(r.Args[1]), errUnknownIndex)
 }
 
 // FT.GET index key

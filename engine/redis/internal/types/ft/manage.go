@@ -78,6 +78,9 @@ func (r *request) create(ifMissing bool) error {
 	if err == nil {
 		sch, err = newSavableSchema(def)
 	}
+	if err == nil {
+		err = r.permit(def.Prefixes)
+	}
 	if err == nil && def.Temporary > 0 && r.Server.Cluster {
 		err = unsupported("TEMPORARY in cluster mode")
 	}
@@ -142,13 +145,14 @@ func (r *request) alter(ifMissing bool) error {
 	}
 	var words []string
 	var invalid error
-	err := r.modify(func(c *catalog) error {
-		old, a, mode := c.find(string(r.Args[1])), newArguments(r.Args[2:]), initialScan
+	err := r.modify(func(*catalog) error {
+		old, err := r.lookup(string(r.Args[1]), errUnknownIndex)
+		if err != nil {
+			return err
+		}
+		a, mode := newArguments(r.Args[2:]), initialScan
 		if a.take("SKIPINITIALSCAN") {
 			mode = noScan
-		}
-		if old == nil {
-			return errUnknownIndex
 		}
 		if !a.take("SCHEMA") || !a.take("ADD") {
 			return errors.New("ALTER must be followed by SCHEMA ADD")
@@ -247,8 +251,11 @@ func (r *request) drop(deletes bool, missing error) error {
 		return errArgument(option)
 	}
 	name, found := string(r.Args[1]), false
-	err := r.modify(func(c *catalog) error {
-		e := c.find(name)
+	err := r.modify(func(*catalog) error {
+		e, err := r.lookup(name, nil)
+		if err != nil {
+			return err
+		}
 		if found = e != nil && (option != ifIdle || e.def.Temporary > 0 && e.timeLeft() <= 0); !found {
 			return nil
 		}
@@ -324,9 +331,6 @@ func (r *request) keysOf(e *entry) (keys []string, err error) {
 		slots := shards.Served()
 		keys = slices.DeleteFunc(keys, func(key string) bool { return !slots.Has(core.Slot([]byte(key))) })
 	}
-	if _, allowed := r.client().KeyRights(true); allowed != nil && slices.ContainsFunc(keys, func(key string) bool { return !allowed(key) }) {
-		return nil, errNoPermission
-	}
 	return keys, nil
 }
 
@@ -343,8 +347,14 @@ func (r *request) setAlias(replace bool, exists error) error {
 	if _, err := r.find(r.Args[2], errUnknownIndex); err != nil {
 		return r.skipInReplay(err)
 	}
+	if _, err := r.find(r.Args[1], nil); err != nil { // another shard may have the alias
+		return err
+	}
 	alias, target := string(r.Args[1]), string(r.Args[2])
 	err := r.modify(func(c *catalog) error {
+		if r.hidden(alias) || r.hidden(target) {
+			return errNoAccess
+		}
 		switch old, known := c.aliases[alias]; {
 		case known && !replace:
 			target = old
@@ -382,6 +392,9 @@ func (r *request) deleteAlias(missing error) error {
 		if _, known := c.aliases[alias]; !known {
 			return missing
 		}
+		if r.hidden(alias) {
+			return errNoAccess
+		}
 		r.change(r.Tx, func(c *catalog) { delete(c.aliases, alias) })
 		r.noteDropped(alias, true)
 		r.Server.NoteDropped(r.Tx, aliasesState, 0, alias)
@@ -406,7 +419,8 @@ func cmdALIASLIST(r *request) error {
 
 // FT._ALIASLIST
 func cmdALLALIASES(r *request) error {
-	aliases := r.catalog.Load().aliases
+	aliases := maps.Clone(r.catalog.Load().aliases)
+	maps.DeleteFunc(aliases, func(alias, _ string) bool { return r.hidden(alias) })
 	r.Mapping(len(aliases))
 	for _, alias := range slices.Sorted(maps.Keys(aliases)) {
 		r.BulkString(alias)
@@ -424,7 +438,7 @@ func (r *request) replySet(list []string) {
 
 // FT._LIST
 func cmdLIST(r *request) error {
-	names := slices.Sorted(maps.Keys(r.catalog.Load().entries))
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(r.catalog.Load().entries)), r.hidden)
 	if r.Internal {
 		return r.answer(names)
 	}
@@ -433,7 +447,7 @@ func cmdLIST(r *request) error {
 		if err != nil {
 			return err
 		}
-		names = union(append(others, names))
+		names = slices.DeleteFunc(union(append(others, names)), r.hidden)
 	}
 	r.replySet(names)
 	return nil

@@ -24,6 +24,8 @@ type Client interface {
 	// KeyRights returns a test of whether the user may read, or write, a key of database 0 with the current command. It
 	// returns nil and no name for a user who may use all keys.
 	KeyRights(write bool) (user string, allowed func(key string) bool)
+	// MayAccess reports whether the user has an access to the keys with some prefixes, with the current command.
+	MayAccess(prefixes []string, need Access) bool
 	// MayDropDocuments reports whether the user may delete every key with one of the prefixes through FT.DROPINDEX.
 	MayDropDocuments(prefixes []string) bool
 	// MayConfigure reports whether the user may run CONFIG SET.
@@ -47,21 +49,6 @@ func (r *request) outside(f func()) {
 	if !r.Tx.Outside(f) {
 		f()
 	}
-}
-
-// find returns the index of a name or alias, and missing if there is none.
-func (r *request) find(name []byte, missing error) (*entry, error) {
-	e := r.catalog.Load().find(string(name))
-	if e == nil && r.coordinates() && !r.Tx.Alone() {
-		if err := r.reconcile(string(name)); err != nil {
-			return nil, err
-		}
-		e = r.catalog.Load().find(string(name))
-	}
-	if e == nil {
-		return nil, missing
-	}
-	return e, nil
 }
 
 // visibility returns the test of whether the user may see a key, and this node answers for it; nil for all keys.
@@ -208,9 +195,9 @@ func (o *outcome) warnings() (list []string) {
 	return list
 }
 
-// checkTimeout applies search-on-timeout.
+// checkTimeout applies search-on-timeout. By default, a partial reply is sent only where it can carry a warning.
 func (r *request) checkTimeout(o outcome) error {
-	if o.TimedOut && r.onTimeout.Text() == "fail" {
+	if mode := r.onTimeout.Text(); o.TimedOut && (mode == "fail" || mode != "return" && !r.V3) {
 		return errTimeout
 	}
 	return nil
