@@ -107,12 +107,12 @@ const maxParallel = 8
 // forAll calls do for every server, with bounded concurrency.
 func forAll[S any](servers []S, do func(S) error) error {
 	var all sync.WaitGroup
-	errs, seats := make([]error, len(servers)), make(chan struct{}, maxParallel)
+	errs, limit := make([]error, len(servers)), make(chan struct{}, maxParallel)
 	for i, l := range servers {
-		seats <- struct{}{}
+		limit <- struct{}{}
 		all.Add(1)
 		engine.Go("server of a cluster", hclog.Default(), func() {
-			defer func() { <-seats; all.Done() }()
+			defer func() { <-limit; all.Done() }()
 			errs[i] = engine.Catch("server of a cluster", hclog.Default(), func() error { return do(l) })
 		})
 	}
