@@ -270,9 +270,12 @@ func (t *Tx) Move(db int, k Key, toDB int, to Key) (bool, error) {
 	if db == toDB && string(k.Name) == string(to.Name) {
 		return t.Peek(db, k).Ok(), nil
 	}
-	it := t.findResident(db, k, new(table.Probe))
+	it := t.findAt(db, k, new(table.Probe))
 	if !it.Ok() {
 		return false, nil
+	}
+	if it.Cold() {
+		return true, t.moveCold(db, k, toDB, to)
 	}
 	v := it.value()
 	if sh, ok := it.inPlace(shapeOf(len(to.Name), &v, len(v.Bytes))); ok && !v.Owns && !v.Timed {
