@@ -75,7 +75,8 @@ func TestWhichCommandsReadTheDisk(t *testing.T) {
 		{"SET a x GET", bulk("one"), 1, 0},
 		{"MGET a b a", "*3\r\n" + bulk("one") + bulk("two") + bulk("one"), 2, 0},
 		{"APPEND a s; GET a", bulk("ones"), 1, 0},
-		{"RENAME a b", "+OK\r\n", 1, 0},
+		{"RENAME a b; RENAMENX b c; MOVE c 1", ":1\r\n", 0, 0},
+		{"RENAME a b; GET b", bulk("one"), 1, 0},
 		{"MULTI; GET a; STRLEN b; EXEC", bulk("one") + ":3\r\n", 2, 0},
 		{"EVAL return(redis.call('GET',KEYS[1])) 1 a", bulk("one"), 1, 0},
 		{"EVAL return(redis.call('GET','a')) 0", bulk("one"), 1, 1},
@@ -160,7 +161,7 @@ func TestUnreadableValueIsAnError(t *testing.T) {
 	f.must("RPUSH", "l", "a")
 	broken := &faults.Rule{Op: faults.Read, Err: syscall.EIO}
 	disk.Add(broken)
-	for _, line := range []string{"GET a", "APPEND a x", "RENAME a b", "SORT l BY nosort GET * STORE l", "DEBUG DIGEST", "DEBUG DIGEST-VALUE a", "EVAL return(redis.call('APPEND','a','x')) 0"} {
+	for _, line := range []string{"GET a", "APPEND a x", "COPY a b", "SORT l BY nosort GET * STORE l", "DEBUG DIGEST", "DEBUG DIGEST-VALUE a", "EVAL return(redis.call('APPEND','a','x')) 0"} {
 		if got := f.do(strings.Fields(line)...); !strings.HasPrefix(got, `-IOERR cannot read the value of key "a"`) {
 			t.Errorf("%s: %q", line, got)
 		}
