@@ -3,7 +3,7 @@
 package vector
 
 import (
-	"bytes"
+	"cmp"
 	"math"
 	"unsafe"
 
@@ -47,12 +47,16 @@ func (g *Graph) levelOf(hash uint64) (level int) {
 // Add puts a vector into the slot Len(). hash decides the node's level. ef is the number of candidates for its links,
 // or 0 for that of the options. Add reports false, and changes nothing, if the arena is full.
 func (g *Graph) Add(label uint64, v Vector, hash uint64, ef int) bool {
-	slot, level := uint32(g.n), g.levelOf(hash)
-	if !g.push(label, v, level) {
+	return g.add(label, &Insertion{vector: v, hash: hash}, ef)
+}
+
+func (g *Graph) add(label uint64, in *Insertion, ef int) bool {
+	slot, level := uint32(g.n), g.levelOf(in.hash)
+	if !g.push(label, in.vector, level) {
 		return false
 	}
 	if slot > 0 {
-		g.attach(slot, g.entry, ef)
+		g.attach(slot, g.entry, in, ef)
 	}
 	if slot == 0 || level > g.TopLevel() {
 		g.entry = slot
@@ -61,9 +65,11 @@ func (g *Graph) Add(label uint64, v Vector, hash uint64, ef int) bool {
 }
 
 // Replace gives a node another vector, which must not alias the graph. It keeps its slot and allocates nothing.
-func (g *Graph) Replace(slot uint32, v Vector, ef int) {
-	old := g.Vector(slot)
-	if g.n == 1 || old.Scale == v.Scale && bytes.Equal(old.Data, v.Data) {
+func (g *Graph) Replace(slot uint32, v Vector, ef int) { g.replace(slot, &Insertion{vector: v}, ef) }
+
+func (g *Graph) replace(slot uint32, in *Insertion, ef int) {
+	v := in.vector
+	if g.n == 1 || g.holds(slot, v) {
 		g.setVector(slot, v)
 		return
 	}
@@ -73,7 +79,7 @@ func (g *Graph) Replace(slot uint32, v Vector, ef int) {
 	if start == slot {
 		start = g.findEntry(slot)
 	}
-	g.attach(slot, start, ef)
+	g.attach(slot, start, in, ef)
 }
 
 // Delete removes a node. Unless it was the last, the last node moves into its slot, and Delete reports true.
@@ -111,23 +117,28 @@ func (g *Graph) findEntry(except uint32) (entry uint32) {
 	return entry
 }
 
-// attach links a node in all its layers, searching from start.
-func (g *Graph) attach(slot, start uint32, ef int) {
+// beamWidth is the number of candidates for a node's links. ef is 0 for that of the options.
+func (g *Graph) beamWidth(ef int) int {
+	return min(max(cmp.Or(ef, g.options.EFConstruction, defaultEFConstruction), g.options.M), maxBeam)
+}
+
+// attach links a node in all its layers. Where the insertion has no candidates, it searches from start.
+func (g *Graph) attach(slot, start uint32, in *Insertion, ef int) {
 	if g.options.M == 0 {
 		return
-	}
-	if ef == 0 {
-		ef = g.options.EFConstruction
-	}
-	if ef == 0 {
-		ef = defaultEFConstruction
 	}
 	w := g.worker()
 	defer w.release()
 	v, level := g.Vector(slot), min(g.Level(slot), g.Level(start))
-	nearest := w.descend(v, start, level)
+	var nearest candidate
 	for layer := level; layer >= 0; layer-- {
-		candidates := w.searchLayer(v, nearest, layer, min(max(ef, g.options.M), maxBeam))
+		candidates := w.prepared(in, slot, layer)
+		if len(candidates) == 0 {
+			if layer == level {
+				nearest = w.descend(v, start, level)
+			}
+			candidates = w.searchLayer(v, nearest, layer, g.beamWidth(ef))
+		}
 		nearest = candidates[0]
 		w.connect(slot, layer, candidates)
 	}

@@ -39,18 +39,7 @@ func (x *Index) Has(label uint64) bool {
 
 // Put adds or replaces the vector of a label. With ErrNoMemory nothing has changed.
 func (x *Index) Put(label uint64, v Vector) error {
-	if len(v.Data) != x.g.padded {
-		return ErrDimension
-	}
-	if slot, ok := x.slots.get(label); ok {
-		x.g.Replace(slot, v, 0)
-		return nil
-	}
-	if !x.g.Add(label, v, mix(label), 0) {
-		return ErrNoMemory
-	}
-	x.slots.set(label, uint32(x.g.n-1))
-	return nil
+	return x.Insert(label, Insertion{vector: v, hash: mix(label)})
 }
 
 // Delete removes the vector of a label, and reports whether it had one.
