@@ -5,6 +5,7 @@ package index
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/text"
@@ -86,8 +87,12 @@ type Definition struct {
 	Options   []string // flags that are reported, such as NOOFFSETS
 	Temporary int64    // seconds without use after which the index is dropped; 0: never
 
-	Fields  []Field
-	weights []float64 // by textID
+	Synonyms map[string][]string // the groups of each folded word
+
+	Fields []Field
+
+	indexedText          fieldMask
+	weights, stemWeights []float32 // of one occurrence, by textID
 }
 
 // Covers reports whether a key has one of the prefixes.
@@ -124,7 +129,7 @@ func (d *Definition) IsStopWord(word string) bool {
 // With returns a copy that has more fields.
 func (d *Definition) With(fields []Field) (*Definition, error) {
 	next := *d
-	next.Fields, next.weights = slices.Clone(d.Fields), slices.Clone(d.weights)
+	next.Fields, next.weights, next.stemWeights = slices.Clone(d.Fields), slices.Clone(d.weights), slices.Clone(d.stemWeights)
 	for _, f := range fields {
 		switch {
 		case next.Find(f.Name) >= 0:
@@ -135,7 +140,7 @@ func (d *Definition) With(fields []Field) (*Definition, error) {
 			return nil, fmt.Errorf("a schema is limited to %d TEXT fields", MaxTextFields)
 		case f.Type == Text:
 			f.textID = uint8(len(next.weights))
-			next.weights = append(next.weights, f.Weight)
+			next.weights, next.stemWeights = append(next.weights, frequencyOf(f.Weight)), append(next.stemWeights, frequencyOf(f.Weight/5))
 		case f.Type == Vector && (f.Vector.Dim < 1 || f.Vector.Dim > MaxDim):
 			return nil, fmt.Errorf("DIM must be between 1 and %d", MaxDim)
 		case f.Type == Vector && f.Has(Sortable|NoIndex):
@@ -147,8 +152,12 @@ func (d *Definition) With(fields []Field) (*Definition, error) {
 		}
 		next.Fields = append(next.Fields, f)
 	}
+	next.indexedText = next.textMask(0)
 	return &next, nil
 }
+
+// frequencyOf returns how often an occurrence of some weight counts. As in Redis, that is a whole number, and at least 1.
+func frequencyOf(weight float64) float32 { return float32(min(max(math.Floor(weight), 1), 1<<24)) }
 
 // fieldMask is a set of text fields.
 type fieldMask [MaxTextFields / 64]uint64

@@ -1,112 +1,87 @@
-// Dictionaries of words and tags, and the tree of numbers.
+// Dictionaries of terms.
 
 package index
 
 import (
-	"slices"
 	"strings"
 
-	"github.com/RoaringBitmap/roaring/v2"
 	"github.com/google/btree"
 )
 
-// term is a word, stem or tag with the IDs of its documents. Most terms are rare, and a bitmap has a high fixed cost.
+// term is a word, stem or tag with its postings. Once it has none it leaves its dictionary, and never gets others.
 type term struct {
-	text string
-	id   uint32 // words and stems: the ID in tokens, which is reused once the term has no documents
-	stem bool
-	few  []uint32 // sorted
-	many *roaring.Bitmap
+	text       string
+	blocks     []block
+	documents  uint32
+	id         uint32 // in Index.terms
+	dictionary *dictionary
 }
 
-const maxFew = 64
+const termBytes = 128 // with its entries in the dictionary and in Index.terms
 
-func (t *term) len() int {
-	if t.many != nil {
-		return int(t.many.GetCardinality())
-	}
-	return len(t.few)
-}
-
-func (t *term) empty() bool { return len(t.few) == 0 && (t.many == nil || t.many.IsEmpty()) }
-
-func (t *term) add(id uint32) {
-	if t.many == nil && len(t.few) == maxFew {
-		t.many, t.few = roaring.BitmapOf(t.few...), nil
-	}
-	if t.many != nil {
-		t.many.Add(id)
-	} else if i, found := slices.BinarySearch(t.few, id); !found {
-		t.few = slices.Insert(t.few, i, id)
-	}
-}
-
-func (t *term) remove(id uint32) {
-	if t.many != nil {
-		t.many.Remove(id)
-	} else if i, found := slices.BinarySearch(t.few, id); found {
-		t.few = slices.Delete(t.few, i, i+1)
-	}
-}
-
-func (t *term) addTo(set *roaring.Bitmap) {
-	if t.many != nil {
-		set.Or(t.many)
-	} else {
-		set.AddMany(t.few)
-	}
-}
-
-// dictionary is an ordered set of terms.
+// dictionary is a set of terms.
 type dictionary struct {
-	tree  *btree.BTreeG[entry]
-	bytes int64
+	byText map[string]*term
+	sorted *btree.BTreeG[*term] // nil if patterns do not search the dictionary
+	bytes  int64
 }
 
-// entry repeats the text, so that a lookup needs no term.
-type entry struct {
-	text string
-	term *term
+func newSortedDictionary() *dictionary {
+	return &dictionary{sorted: btree.NewG(32, func(a, b *term) bool { return a.text < b.text })}
 }
 
-const treeDegree = 16
-
-func newDictionary() *dictionary {
-	return &dictionary{tree: btree.NewG(treeDegree, func(a, b entry) bool { return a.text < b.text })}
-}
-
-func (d *dictionary) find(text string) *term {
-	e, _ := d.tree.Get(entry{text: text})
-	return e.term
-}
-
-// intern returns the term of a text, and whether it is new.
-func (d *dictionary) intern(text string) (t *term, created bool) {
-	if t = d.find(text); t != nil {
-		return t, false
+// intern returns the term of a text, which it adds if it is new.
+func (x *Index) intern(d *dictionary, text string) *term {
+	if t := d.byText[text]; t != nil {
+		return t
 	}
-	t = &term{text: strings.Clone(text)}
-	d.tree.ReplaceOrInsert(entry{t.text, t})
+	t := &term{text: strings.Clone(text), id: x.terms.take(), dictionary: d}
+	if d.byText == nil {
+		d.byText = map[string]*term{}
+	}
+	if d.byText[t.text], x.terms.items[t.id] = t, t; d.sorted != nil {
+		d.sorted.ReplaceOrInsert(t)
+	}
 	d.bytes += termBytes + int64(len(text))
-	return t, true
+	return t
 }
 
-// prune removes a term if it has no documents, and reports whether it did.
-func (d *dictionary) prune(t *term) bool {
-	if t == nil || !t.empty() {
-		return false
+// prune removes a term that has no documents.
+func (x *Index) prune(t *term) {
+	d := t.dictionary
+	if t.documents > 0 || d.byText[t.text] != t {
+		return
 	}
-	d.tree.Delete(entry{text: t.text})
+	if delete(d.byText, t.text); len(d.byText) == 0 {
+		d.byText = nil // a map does not shrink otherwise
+	}
+	if d.sorted != nil {
+		d.sorted.Delete(t)
+	}
+	x.terms.release(t.id)
 	d.bytes -= termBytes + int64(len(t.text))
-	return true
 }
 
-// number is an entry of a numeric or geographic field.
-type number struct {
-	value float64
-	id    uint32
+// table gives out small numbers, each with an item.
+type table[T any] struct {
+	items []T
+	free  []uint32
 }
 
-func newNumberTree() *btree.BTreeG[number] {
-	return btree.NewG(2*treeDegree, func(a, b number) bool { return a.value < b.value || a.value == b.value && a.id < b.id })
+func (t *table[T]) take() uint32 {
+	if n := len(t.free) - 1; n >= 0 {
+		id := t.free[n]
+		t.free = t.free[:n]
+		return id
+	}
+	var zero T
+	t.items = append(t.items, zero)
+	return uint32(len(t.items) - 1)
+}
+
+func (t *table[T]) release(id uint32) {
+	var zero T
+	if t.items[id], t.free = zero, append(t.free, id); len(t.free) == len(t.items) {
+		*t = table[T]{}
+	}
 }

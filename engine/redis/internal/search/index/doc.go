@@ -3,14 +3,20 @@
 // Package index holds the secondary indexes of documents and evaluates queries on them. It knows neither commands nor
 // the store: callers extract the fields of a key and Put them.
 //
-// An Index has an immutable Document for each key, and for each field a structure that maps values to document IDs: a
-// dictionary of words or tags, a tree of numbers, or a vector index. A Plan is a query that has been checked against a
-// Definition. It runs in two phases:
+// Each write of a key gives its document a new DocID, so IDs are in the order of writes. A key also has a slot, which
+// stays the same while the key is indexed, and is reused afterwards. An Index consists of:
 //
-//  1. Under the read lock, it selects a superset of the matching documents from those structures (candidates.go,
-//     nearest.go). It releases the lock between small pieces of work, so that a long query does not stall writers.
-//  2. Without a lock, it verifies and scores each candidate by its Document alone (match.go, score.go). Documents that
-//     were replaced during the first phase are always verified.
+//   - dictionaries of terms (words, stems, tags), each with its postings: compressed blocks of IDs and positions;
+//   - trees of sorted pairs: from IDs to slots, and for each numeric or geographic field from values to IDs;
+//   - columns, by slot: the documents themselves, their numbers, and the texts of sortable fields;
+//   - a vector index for each vector field, labelled by slot.
+//
+// Blocks, trees, numeric columns and vectors are in an arena. A removed document leaves all of them at once, so counts
+// are exact and there is no garbage to collect.
+//
+// A Plan is a query that has been checked against a Definition. Matches runs it: it looks up the terms, builds a tree
+// of iterators (open.go, iterators.go), and returns the matching documents in the order of their IDs, or the best of
+// them (top.go). It holds the read lock for one slice of work at a time, and continues from its position.
 //
 // Index.mu guards the structures, and Index.keysMu the table of keys. They are taken in that order, after any lock of
 // the store. Callers serialize the changes of one key.

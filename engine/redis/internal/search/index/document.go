@@ -1,305 +1,299 @@
-// Document: what an index keeps of one key, and how that is derived from the key's fields.
+// Documents: linking one into the structures of its index, unlinking it, and reading its values.
 
 package index
 
 import (
-	"errors"
+	"encoding/binary"
+	"math"
 	"slices"
-	"strings"
-	"sync/atomic"
-	"unicode/utf8"
 
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/expr"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/text"
-	"github.com/cachesrv/cachesrv/engine/redis/internal/vector"
 )
 
-// Input is the content of a key. The index keeps its strings.
-type Input struct {
-	Key      string
-	ExpireAt int64 // Unix ms; 0: never
-	Score    float64
-	Language *text.Language
-	Payload  *string
-	Fields   []FieldInput // in the order of the definition
-}
+// DocID identifies one version of a key. Later writes have higher IDs, and the first has 1.
+type DocID uint64
 
-// FieldInput holds the values of one field. JSON paths can select several.
-type FieldInput struct {
-	Present  bool
-	ExpireAt int64
-	Texts    []string  // Text and Tag; for Geo, the points as they were written
-	Numbers  []float64 // Numeric; for Geo, the geohash scores
-	Vectors  []vector.Vector
-}
+// noDoc is above all IDs, with room for arithmetic.
+const noDoc DocID = math.MaxUint64 >> 2
 
-// Document is immutable but for its atomic fields. A change of its key replaces it.
-type Document struct {
-	Key   string
-	Score float64
+// document is the row of a slot.
+type document struct {
+	id       DocID       // 0: the slot has no document
+	expireAt int64       // Unix ms; 0: never
+	terms    array[byte] // the IDs of its terms as varints, by which its postings are removed
 
-	seq      uint64 // position in the order of writes
-	expireAt atomic.Int64
-	replaced atomic.Bool
-	id       uint32 // stays the same while the key is indexed, and is reused afterwards
-
+	score                float32
 	length, maxFrequency float32 // of its words, each counted with the weight of its field
-	bytes                int64
-	fields               int // of the definition that it was indexed with
-
-	values []value // sorted by field
-	tokens []token // sorted
-	rare   *rareParts
+	fields               uint16  // of the definition that it was indexed with
+	hasExtras            bool
 }
 
-type rareParts struct {
+// extras are the parts that few documents have.
+type extras struct {
 	payload  *string
-	expiries map[int]int64 // of hash fields that have a TTL
-	first    int64         // the earliest of those
+	expiries map[int]int64     // of the hash fields that have a TTL
+	numbers  map[int][]float64 // those of a field after the first
+	bytes    int64
 }
 
-// value is one value of a field. Each field that the key has starts with a value that is not indexed, unless it is
-// numeric.
-type value struct {
-	field   uint16
-	indexed bool    // it is in the field's dictionary or tree
-	number  float64 // a number, a geohash score, or the number of vectors
-	text    string  // a tag; if not indexed, the sort key
-}
-
-// token is one occurrence of a term: 32 bits of term ID, 24 of position and 8 of text field.
-type token uint64
-
-func (t token) term() uint32    { return uint32(t >> 32) }
-func (t token) position() int32 { return int32(uint32(t) >> 8) }
-func (t token) textID() uint8   { return uint8(t) }
-
+// Estimates of heap memory in bytes.
 const (
-	maxPosition = 1<<24 - 1
-	minStemmed  = 4   // characters of a word that is stemmed
-	valueGap    = 100 // positions between the values of one JSON field, so that phrases do not span them
+	keyBytes    = 64 // its entries in keys and slots, and the rounding of its text
+	textBytes   = 24 // the header and rounding of a sortable text that is not shared with a tag
+	extrasBytes = 96
+	mapBytes    = 256
 )
 
-var errTooManyWords = errors.New("the document has too many words")
+func (x *Index) extrasOf(slot uint32, doc *document) *extras {
+	if !doc.hasExtras {
+		doc.hasExtras, x.extras[slot] = true, &extras{}
+		x.chargeExtras(x.extras[slot], extrasBytes)
+	}
+	return x.extras[slot]
+}
 
-// Seq orders documents by the time of their last write.
-func (d *Document) Seq() uint64 { return d.seq }
+func (x *Index) chargeExtras(e *extras, bytes int) {
+	e.bytes += int64(bytes)
+	x.documentMemory.onHeap += int64(bytes)
+}
 
-// Payload returns the value of the definition's payload field, or nil.
-func (d *Document) Payload() *string {
-	if d.rare == nil {
+// link stores a document in an empty slot, except for its vectors. It reports false if the arena is full; unlink then
+// undoes what it has done.
+func (x *Index) link(slot uint32, def *Definition, in *Input, a *analysis) bool {
+	doc := x.docs.extend(slot)
+	if doc == nil {
+		return false
+	}
+	x.lastID++
+	*doc = document{id: x.lastID, score: float32(in.Score), length: a.length, maxFrequency: a.maxFrequency, fields: uint16(len(def.Fields))}
+	x.setExpiry(doc, in.ExpireAt)
+	x.totalLength += float64(doc.length)
+	x.limits.include(limitsOf(1, doc))
+	x.bestScore = max(x.bestScore, doc.score)
+	if in.Payload != nil {
+		e := x.extrasOf(slot, doc)
+		e.payload = in.Payload
+		x.chargeExtras(e, len(*in.Payload))
+	}
+	if !x.ids.insert(pair{uint64(doc.id), uint64(slot)}) || !x.linkTerms(doc, a) {
+		return false
+	}
+	for i := range def.Fields {
+		if f := &def.Fields[i]; in.Fields[i].exists(f) && !x.linkValues(slot, doc, i, f, &in.Fields[i]) {
+			return false
+		}
+	}
+	return true
+}
+
+func (x *Index) setExpiry(doc *document, at int64) {
+	switch {
+	case doc.expireAt == 0 && at != 0:
+		x.timedKeys++
+	case doc.expireAt != 0 && at == 0:
+		x.timedKeys--
+	}
+	doc.expireAt = at
+}
+
+func (x *Index) linkTerms(doc *document, a *analysis) bool {
+	ids := make([]byte, 0, 256)
+	for i := range a.postings {
+		p := &a.postings[i]
+		p.term = x.intern(x.dictionary(p.kind, p.field), p.text)
+		ids = binary.AppendUvarint(ids, uint64(p.term.id))
+	}
+	if len(ids) > 0 && !doc.terms.move(&x.documentMemory, len(ids)) {
+		for _, p := range a.postings {
+			x.unused = append(x.unused, p.term)
+		}
+		return false
+	}
+	doc.terms.push(&x.documentMemory, ids...)
+	for i := range a.postings {
+		p := &a.postings[i]
+		before := p.term.documents
+		if !p.term.add(&x.postingMemory, doc.id, p.occurrences, limitsOf(max(p.frequency, 1), doc)) {
+			return false
+		}
+		x.postings += int64(p.term.documents - before)
+		x.occurrenceBytes += int64(len(p.occurrences))
+	}
+	return true
+}
+
+func (x *Index) linkValues(slot uint32, doc *document, field int, f *Field, in *FieldInput) bool {
+	fx := &x.fields[field]
+	if in.ExpireAt != 0 {
+		e := x.extrasOf(slot, doc)
+		if e.expiries == nil {
+			e.expiries = map[int]int64{}
+			x.chargeExtras(e, mapBytes)
+			x.timedFields++
+		}
+		e.expiries[field] = in.ExpireAt
+	}
+	if f.Has(Sortable) && len(in.Texts) > 0 {
+		x.linkText(slot, fx, f, in.Texts[0])
+	}
+	if len(in.Numbers) == 0 {
+		return true
+	}
+	first := fx.first.extend(slot)
+	if first == nil {
+		return false
+	}
+	if *first = keyOf(in.Numbers[0]); len(in.Numbers) > 1 {
+		e := x.extrasOf(slot, doc)
+		if e.numbers == nil {
+			e.numbers = map[int][]float64{}
+			x.chargeExtras(e, mapBytes)
+		}
+		e.numbers[field] = slices.Clone(in.Numbers[1:])
+		x.chargeExtras(e, 8*len(in.Numbers))
+		fx.multiples++
+	}
+	for _, n := range in.Numbers {
+		if !f.Has(NoIndex) && !fx.numbers.insert(pair{keyOf(n), uint64(doc.id)}) {
+			return false
+		}
+	}
+	return true
+}
+
+// linkText stores the value of a sortable field. One that is a tag takes no memory of its own.
+func (x *Index) linkText(slot uint32, fx *fieldIndex, f *Field, s string) {
+	if !f.Has(Unnormalized) {
+		s = text.Fold(s)
+	}
+	if missing := int(slot) + 1 - len(fx.texts); missing > 0 {
+		fx.texts = append(fx.texts, make([]*string, missing)...)
+		x.columnMemory.onHeap += int64(8 * missing)
+	}
+	if t := fx.tag(s); t != nil && t.has(x.lastID) {
+		fx.texts[slot] = &t.text
+		return
+	}
+	fx.texts[slot] = new(s)
+	x.columnMemory.onHeap += textBytes + int64(len(s))
+}
+
+func (fx *fieldIndex) tag(s string) *term {
+	if fx.tags == nil {
 		return nil
 	}
-	return d.rare.payload
+	return fx.tags.byText[s]
 }
 
-func (d *Document) expired(now int64) bool {
-	at := d.expireAt.Load()
+// has reports whether the newest document has the term.
+func (t *term) has(newest DocID) bool {
+	return len(t.blocks) > 0 && t.blocks[len(t.blocks)-1].last == newest
+}
+
+// unlink empties a slot, except for its vectors. It leaves the terms without documents in x.unused.
+func (x *Index) unlink(slot uint32) {
+	doc := x.docs.at(slot)
+	if doc == nil || doc.id == 0 {
+		return
+	}
+	for ids, offset := doc.terms.items(&x.documentMemory), 0; offset < len(ids); {
+		var id uint64
+		id, offset = readVarint(ids, offset)
+		t := x.terms.items[id]
+		if size, found := t.remove(&x.postingMemory, doc.id); found {
+			x.postings--
+			x.occurrenceBytes -= int64(size)
+		}
+		if t.documents == 0 {
+			x.unused = append(x.unused, t)
+		}
+	}
+	for i := range doc.fields {
+		x.unlinkValues(slot, doc.id, &x.fields[i])
+	}
+	if doc.hasExtras {
+		x.unlinkExtras(slot, doc.id)
+	}
+	x.ids.remove(pair{uint64(doc.id), uint64(slot)})
+	x.totalLength -= float64(doc.length)
+	x.setExpiry(doc, 0)
+	doc.terms.free(&x.documentMemory)
+	*doc = document{}
+}
+
+func (x *Index) unlinkValues(slot uint32, id DocID, fx *fieldIndex) {
+	if first := fx.first.at(slot); first != nil && *first != 0 {
+		fx.numbers.remove(pair{*first, uint64(id)})
+		*first = 0
+	}
+	if s := fx.text(slot); s != nil {
+		if t := fx.tag(*s); t == nil || s != &t.text {
+			x.columnMemory.onHeap -= textBytes + int64(len(*s))
+		}
+		fx.texts[slot] = nil
+	}
+}
+
+func (x *Index) unlinkExtras(slot uint32, id DocID) {
+	e := x.extras[slot]
+	for field, numbers := range e.numbers {
+		x.fields[field].multiples--
+		for _, n := range numbers {
+			x.fields[field].numbers.remove(pair{keyOf(n), uint64(id)})
+		}
+	}
+	if e.expiries != nil {
+		x.timedFields--
+	}
+	x.documentMemory.onHeap -= e.bytes
+	delete(x.extras, slot)
+}
+
+func (fx *fieldIndex) text(slot uint32) *string {
+	if int(slot) < len(fx.texts) {
+		return fx.texts[slot]
+	}
+	return nil
+}
+
+func (fx *fieldIndex) number(slot uint32) (float64, bool) {
+	if key := fx.first.at(slot); key != nil && *key != 0 {
+		return numberOf(*key), true
+	}
+	return 0, false
+}
+
+// fieldExpired reports whether the index still has a hash field whose TTL has passed.
+func (x *Index) fieldExpired(slot uint32, field int, now int64) bool {
+	if x.timedFields == 0 || !x.docs.at(slot).hasExtras {
+		return false
+	}
+	at := x.extras[slot].expiries[field]
 	return at != 0 && at <= now
 }
 
-// hasExpiredField reports whether the index still has a hash field whose TTL has passed.
-func (d *Document) hasExpiredField(now int64) bool {
-	return d.rare != nil && d.rare.first != 0 && d.rare.first <= now
+func (x *Index) payload(slot uint32) *string {
+	if len(x.extras) == 0 || !x.docs.at(slot).hasExtras {
+		return nil
+	}
+	return x.extras[slot].payload
 }
 
-// valuesOf returns the values of a field, none if it is missing or has expired by now.
-func (d *Document) valuesOf(field int, now int64) []value {
-	if d.hasExpiredField(now) {
-		if at := d.rare.expiries[field]; at != 0 && at <= now {
-			return nil
-		}
-	}
-	start, _ := slices.BinarySearchFunc(d.values, field, func(v value, field int) int { return int(v.field) - field })
-	end := start
-	for end < len(d.values) && int(d.values[end].field) == field {
-		end++
-	}
-	return d.values[start:end]
-}
-
-// KeepsValue reports whether documents keep the field's value, so that Value can return it.
+// KeepsValue reports whether the field has a column, which Request.Columns can name.
 func (f *Field) KeepsValue() bool { return f.Type == Numeric || f.Has(Sortable) }
 
-// Value returns the first value of a field that KeepsValue.
-func (d *Document) Value(def *Definition, field int, now int64) expr.Value {
-	values := d.valuesOf(field, now)
-	switch {
-	case len(values) == 0:
+// value returns the first value of a field that KeepsValue.
+func (x *Index) value(slot uint32, field int, now int64) expr.Value {
+	fx := &x.fields[field]
+	if x.fieldExpired(slot, field, now) {
 		return expr.Value{}
-	case def.Fields[field].Type == Numeric:
-		return expr.Num(values[0].number)
 	}
-	return expr.Str(values[0].text)
-}
-
-// occurrences returns the tokens of a term, in the order of their positions.
-func (d *Document) occurrences(term uint32) []token {
-	start, _ := slices.BinarySearch(d.tokens, token(term)<<32)
-	end := start
-	for end < len(d.tokens) && d.tokens[end].term() == term {
-		end++
+	if s := fx.text(slot); s != nil {
+		return expr.Str(*s)
 	}
-	return d.tokens[start:end]
-}
-
-// analysis builds a Document without the index's lock. Until it is stored, its tokens refer to positions in terms.
-type analysis struct {
-	doc      *Document
-	terms    []termKey
-	byKey    map[termKey]uint32
-	stems    map[uint32]uint32 // from a word to its stem, or to itself
-	weights  []float64         // of each term's occurrences
-	position int
-}
-
-type termKey struct {
-	text string
-	stem bool
-}
-
-func analyze(def *Definition, in *Input) (*analysis, error) {
-	doc := &Document{Key: in.Key, Score: in.Score, fields: len(def.Fields), values: make([]value, 0, len(def.Fields))}
-	doc.expireAt.Store(in.ExpireAt)
-	if in.Payload != nil {
-		doc.rare = &rareParts{payload: in.Payload}
+	if n, ok := fx.number(slot); ok {
+		return expr.Num(n)
 	}
-	a := &analysis{doc: doc}
-	for i := range def.Fields {
-		f, content := &def.Fields[i], &in.Fields[i]
-		if !content.Present || f.Type == Numeric && len(content.Numbers) == 0 {
-			continue
-		}
-		doc.addValues(i, f, content)
-		doc.addExpiry(i, content.ExpireAt)
-		if f.Type == Text && !f.Has(NoIndex) {
-			a.addWords(def, f, in.Language, content.Texts)
-		}
-	}
-	if a.position > maxPosition {
-		return nil, errTooManyWords
-	}
-	if len(a.weights) > 0 {
-		doc.maxFrequency = float32(slices.Max(a.weights))
-	}
-	doc.tokens = slices.Clone(doc.tokens) // drops the spare capacity
-	return a, nil
-}
-
-func (d *Document) addExpiry(field int, at int64) {
-	if at == 0 {
-		return
-	}
-	if d.rare == nil {
-		d.rare = &rareParts{}
-	}
-	if d.rare.expiries == nil {
-		d.rare.expiries, d.rare.first = map[int]int64{}, at
-	}
-	d.rare.expiries[field], d.rare.first = at, min(d.rare.first, at)
-}
-
-func (d *Document) addValues(field int, f *Field, in *FieldInput) {
-	if f.Type != Numeric {
-		first := value{field: uint16(field), number: float64(len(in.Vectors))}
-		if f.Has(Sortable) && len(in.Texts) > 0 {
-			if first.text = in.Texts[0]; !f.Has(Unnormalized) {
-				first.text = text.Fold(first.text)
-			}
-		}
-		d.values = append(d.values, first)
-	}
-	for _, n := range in.Numbers {
-		d.values = append(d.values, value{field: uint16(field), indexed: !f.Has(NoIndex), number: n})
-	}
-	if f.Type != Tag || f.Has(NoIndex) {
-		return
-	}
-	for _, s := range in.Texts {
-		for more := true; more; {
-			tag := s
-			if more = f.Separator != ""; more {
-				tag, s, more = strings.Cut(s, f.Separator)
-			}
-			if tag = f.normalizeTag(strings.Trim(tag, " \t\r\n\v\f")); tag != "" || f.Has(IndexEmpty) {
-				d.values = append(d.values, value{field: uint16(field), indexed: true, text: tag})
-			}
-		}
-	}
-}
-
-func (f *Field) normalizeTag(tag string) string {
-	if f.Has(CaseSensitive) {
-		return tag
-	}
-	return text.Fold(tag)
-}
-
-func (a *analysis) addWords(def *Definition, f *Field, language *text.Language, texts []string) {
-	if a.byKey == nil {
-		a.byKey, a.stems = map[termKey]uint32{}, map[uint32]uint32{}
-	}
-	for i, s := range texts {
-		if i > 0 {
-			a.position += valueGap
-		}
-		if s == "" && f.Has(IndexEmpty) {
-			a.addToken(a.intern(termKey{}), f)
-		}
-		for t := range language.Tokens(s) {
-			if def.IsStopWord(t.Word) {
-				continue
-			}
-			if a.position++; a.position > maxPosition {
-				return
-			}
-			a.doc.length += float32(f.Weight)
-			word := a.intern(termKey{text: t.Word})
-			a.addToken(word, f)
-			if !f.Has(NoStem) && utf8.RuneCountInString(t.Word) >= minStemmed {
-				if stem := a.stemOf(word, language); stem != word {
-					a.addToken(stem, f)
-				}
-			}
-			if f.Has(Phonetic) {
-				if sound := soundOf(t.Word); sound != "" {
-					a.addToken(a.intern(termKey{sound, true}), f)
-				}
-			}
-		}
-	}
-}
-
-// soundOf returns the term of a word's phonetic code, or "". It is kept among the stems, none of which has a capital letter.
-func soundOf(word string) string {
-	if code := text.Phonetic(word); code != "" {
-		return "P" + code
-	}
-	return ""
-}
-
-func (a *analysis) intern(key termKey) uint32 {
-	n, ok := a.byKey[key]
-	if !ok {
-		n = uint32(len(a.terms))
-		a.byKey[key], a.terms, a.weights = n, append(a.terms, key), append(a.weights, 0)
-	}
-	return n
-}
-
-func (a *analysis) stemOf(word uint32, language *text.Language) uint32 {
-	stem, ok := a.stems[word]
-	if !ok {
-		stem = word
-		if s := language.Stem(a.terms[word].text); s != a.terms[word].text {
-			stem = a.intern(termKey{s, true})
-		}
-		a.stems[word] = stem
-	}
-	return stem
-}
-
-func (a *analysis) addToken(term uint32, f *Field) {
-	a.weights[term] += f.Weight
-	a.doc.tokens = append(a.doc.tokens, token(term)<<32|token(a.position)<<8|token(f.textID))
+	return expr.Value{}
 }

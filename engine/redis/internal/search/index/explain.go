@@ -22,25 +22,61 @@ type Step struct {
 	Pattern    bool
 }
 
-// Steps returns the tree of clauses.
-func (p *Plan) Steps() Step {
-	root := p.describe(p.root)
+// cost is what a run has spent on a clause.
+type cost struct {
+	matches uint64
+	took    time.Duration
+}
+
+// measured records the cost of an iterator.
+type measured struct {
+	iterator
+	cost *cost
+	last DocID
+}
+
+func (it *measured) seek(id DocID) DocID {
+	start := time.Now()
+	next := it.iterator.seek(id)
+	if it.cost.took += time.Since(start); next == id && id != it.last {
+		it.cost.matches, it.last = it.cost.matches+1, id
+	}
+	return next
+}
+
+// Steps returns the tree of clauses, with the costs of a run that has Profile set.
+func (m *Matches) Steps() Step {
+	if m.clause == nil {
+		return m.plan.steps(unresolved(m.plan.root), m.nearestCost)
+	}
+	return m.plan.steps(m.clause, m.nearestCost)
+}
+
+func unresolved(n *node) *clause {
+	c := &clause{node: n}
+	for _, child := range n.children {
+		c.children = append(c.children, unresolved(child))
+	}
+	return c
+}
+
+func (p *Plan) steps(root *clause, nearest cost) Step {
 	n := p.nearest
 	if n == nil {
-		return root
+		return root.describe()
 	}
-	s := Step{Type: "VECTOR", Candidates: n.count, Took: n.took,
+	s := Step{Type: "VECTOR", Candidates: nearest.matches, Took: nearest.took,
 		Detail: fmt.Sprintf("K=%d nearest vectors in @%s, yields distance as `%s`", n.Vector.K, n.Field, n.Vector.As)}
-	if p.root.Kind != query.All {
-		s.Children = []Step{root}
+	if root.Kind != query.All {
+		s.Children = []Step{root.describe()}
 	}
 	return s
 }
 
-func (p *Plan) describe(n *node) Step {
-	s := Step{Candidates: n.count, Took: n.took}
+func (n *clause) describe() Step {
+	s := Step{Candidates: n.cost.matches, Took: n.cost.took}
 	for _, child := range n.children {
-		s.Children = append(s.Children, p.describe(child))
+		s.Children = append(s.Children, child.describe())
 	}
 	switch n.Kind {
 	case query.All:
@@ -86,6 +122,9 @@ func (p *Plan) describe(n *node) Step {
 // expansions returns the terms that a word stands for beside itself, in Redis's notation.
 func (n *node) expansions() (steps []Step) {
 	add := func(term string) { steps = append(steps, Step{Type: "TEXT", Detail: term + "(expanded)"}) }
+	for _, group := range n.synonyms {
+		add("~" + group)
+	}
 	if n.sound != "" {
 		add("<" + n.sound[1:])
 	}
@@ -113,7 +152,7 @@ func formatBound(f float64) string {
 // Explain prints the plan, one clause per line.
 func (p *Plan) Explain() string {
 	var out strings.Builder
-	p.Steps().print(&out, "")
+	p.steps(unresolved(p.root), cost{}).print(&out, "")
 	return out.String()
 }
 

@@ -12,7 +12,7 @@ import (
 // Saved graphs are only a head start: each key is Put again after loading, which keeps a vector's links if it is
 // unchanged. They therefore need not be from the same moment as the keys.
 //
-// The format is a version byte, the number of keys, each key's ID and name, and then for each graph the field's position
+// The format is a version byte, the number of keys, each key's slot and name, and then for each graph the field's position
 // and the vector index. Numbers are varints, but for the eight bytes of a graph's length.
 const graphsVersion = 1
 
@@ -31,14 +31,14 @@ func (x *Index) SaveGraphs() []byte {
 	if x.closed || size == 0 {
 		return nil
 	}
-	b := append(make([]byte, 0, size+int64(64*len(x.docs))), graphsVersion)
-	b = binary.AppendUvarint(b, uint64(len(x.byKey)+len(x.reserved)))
+	b := append(make([]byte, 0, size+int64(64*len(x.keys.items))), graphsVersion)
+	b = binary.AppendUvarint(b, uint64(len(x.slots)+len(x.reserved)))
 	appendKey := func(key string, id uint32) {
 		b = append(binary.AppendUvarint(binary.AppendUvarint(b, uint64(id)), uint64(len(key))), key...)
 	}
-	for _, doc := range x.docs {
-		if doc != nil {
-			appendKey(doc.Key, doc.id)
+	for slot, key := range x.keys.items {
+		if doc := x.docs.at(uint32(slot)); doc != nil && doc.id != 0 {
+			appendKey(key, uint32(slot))
 		}
 	}
 	for key, id := range x.reserved {
@@ -63,9 +63,8 @@ func (fx fieldIndex) hasGraph() bool {
 // may be missing. Call DropUnclaimed once all keys have been Put.
 func (x *Index) LoadGraphs(b []byte) error {
 	x.mu.Lock()
-	defer x.mu.Unlock()
-	defer x.account()
-	if len(b) == 0 || b[0] != graphsVersion || len(x.docs) > 0 {
+	defer x.unlock()
+	if len(b) == 0 || b[0] != graphsVersion || len(x.keys.items) > 0 {
 		return errGraphs
 	}
 	b = b[1:]
@@ -76,7 +75,7 @@ func (x *Index) LoadGraphs(b []byte) error {
 		return n
 	}
 	x.reserved = map[string]uint32{}
-	newIDs := map[uint32]uint32{}
+	slots := map[uint32]uint32{}
 	for n := next(); n > 0; n-- {
 		id, size := uint32(next()), next()
 		if !valid || size > uint64(len(b)) {
@@ -86,8 +85,8 @@ func (x *Index) LoadGraphs(b []byte) error {
 		if _, twice := x.reserved[key]; twice {
 			return errGraphs
 		}
-		newIDs[id] = takeID(&x.docs, &x.freeDocs)
-		x.reserved[key], b = newIDs[id], b[size:]
+		slots[id] = x.keys.take()
+		x.reserved[key], b = slots[id], b[size:]
 	}
 	for len(b) > 0 {
 		field := next()
@@ -95,7 +94,7 @@ func (x *Index) LoadGraphs(b []byte) error {
 			return errGraphs
 		}
 		end := 8 + binary.LittleEndian.Uint64(b)
-		if err := x.loadGraph(&x.fields[field], b[8:end], newIDs); err != nil {
+		if err := x.loadGraph(&x.fields[field], b[8:end], slots); err != nil {
 			return err
 		}
 		b = b[end:]
@@ -103,7 +102,7 @@ func (x *Index) LoadGraphs(b []byte) error {
 	return nil
 }
 
-func (x *Index) loadGraph(fx *fieldIndex, b []byte, newIDs map[uint32]uint32) error {
+func (x *Index) loadGraph(fx *fieldIndex, b []byte, slots map[uint32]uint32) error {
 	if fx.vectors == nil || fx.vectors.Len() > 0 {
 		return errGraphs
 	}
@@ -120,7 +119,7 @@ func (x *Index) loadGraph(fx *fieldIndex, b []byte, newIDs map[uint32]uint32) er
 		return errGraphs
 	}
 	loaded.Relabel(func(old uint64) (uint64, bool) {
-		id, ok := newIDs[uint32(old)]
+		id, ok := slots[uint32(old)]
 		return label(id, int(old>>32)), ok
 	})
 	fx.vectors = loaded
@@ -130,8 +129,7 @@ func (x *Index) loadGraph(fx *fieldIndex, b []byte, newIDs map[uint32]uint32) er
 // DropUnclaimed deletes the restored vectors of up to limit keys that have not been Put, and reports whether none remain.
 func (x *Index) DropUnclaimed(limit int) (done bool) {
 	x.mu.Lock()
-	defer x.mu.Unlock()
-	defer x.account()
+	defer x.unlock()
 	for key, id := range x.reserved {
 		if limit--; limit < 0 {
 			return false

@@ -1,133 +1,117 @@
-// Index: adding and removing documents.
+// Index: adding and removing keys, and counting memory.
 
 package index
 
 import (
 	"fmt"
-	"runtime"
-	"slices"
+	"hash/crc32"
 	"sync"
 	"sync/atomic"
 
-	"github.com/RoaringBitmap/roaring/v2"
-	"github.com/google/btree"
-
-	"github.com/cachesrv/cachesrv/core/arena"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/vector"
 )
 
-// Estimates of heap memory in bytes, which TestMemoryEstimate compares with the real figures.
+// Estimates of heap memory in bytes.
 const (
-	indexBytes    = 1024
-	fieldBytes    = 512
-	documentBytes = 192 // with its entries in docs and byKey
-	valueBytes    = 32
-	tokenBytes    = 8
-	postingBytes  = 3
-	numberBytes   = 32
-	termBytes     = 128
-	expiryBytes   = 256
+	indexBytes = 1024
+	fieldBytes = 512
 )
-
-// Memory is shared by the indexes of one server.
-type Memory struct {
-	Capacity int64                 // of the arena for vectors
-	Count    func(all, heap int64) // is called with each change of the memory in use, and of the part on the Go heap
-
-	mu    sync.Mutex
-	arena *arena.Arena
-}
-
-// vectors returns the arena. It is unmapped once no index can refer to it, which may be after the server has closed:
-// the graphs are saved in the memory file then.
-func (m *Memory) vectors() (*arena.Arena, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.arena == nil {
-		a, err := arena.New(m.Capacity)
-		if err != nil {
-			return nil, err
-		}
-		m.arena = a
-		runtime.AddCleanup(m, (*arena.Arena).Close, a)
-	}
-	return m.arena, nil
-}
 
 // Index is the index of one Definition.
 type Index struct {
 	def    atomic.Pointer[Definition]
 	memory *Memory
 
-	keysMu sync.RWMutex // guards byKey, which is changed with mu held too
-	byKey  map[string]*Document
+	keysMu sync.RWMutex // guards slots, which is changed with mu held too
+	slots  map[string]uint32
 
 	mu       sync.RWMutex
 	closed   bool
-	seq      uint64
-	docs     []*Document // by ID
-	freeDocs []uint32
-	all      *roaring.Bitmap
-	reserved map[string]uint32 // keys that restored graphs refer to and that are not indexed yet, with their IDs
+	changes  uint64 // counts what invalidates the positions of iterators
+	lastID   DocID
+	keys     table[string]     // by slot
+	reserved map[string]uint32 // keys that restored graphs refer to and that are not indexed yet, with their slots
+	docs     column[document]
+	extras   map[uint32]*extras // by slot
+	ids      tree               // the ID and slot of each document
+	fields   []fieldIndex
 
-	words, stems *dictionary
-	terms        []*term // by ID
-	freeTerms    []uint32
-	fields       []fieldIndex
+	words, derived, presence *dictionary
+	terms                    table[*term]
+	unused                   []*term // to prune at the end of a change, which may give them documents again
 
-	totalLength          float64
-	records, tokens      int64
-	heapBytes            int64 // of the documents and their postings
-	counted, countedHeap int64 // what Memory.Count has been given
+	pausedMu sync.Mutex            // guards paused among readers; a leaf
+	paused   map[*Matches]struct{} // the runs that have released the lock before their end
+
+	timedKeys, timedFields    int // documents with a TTL, and with one of a field
+	totalLength               float64
+	limits                    limits  // of all documents, for a frequency of 1
+	bestScore                 float32 // of any document
+	postings, occurrenceBytes int64
+
+	postingMemory, documentMemory, columnMemory account
+	counted, countedHeap                        int64 // what Memory.Count has been given
 }
 
-// fieldIndex has the structure that the field's type needs.
+// fieldIndex has the structures that the field's type and flags need.
 type fieldIndex struct {
-	tags    *dictionary
-	numbers *btree.BTreeG[number]
-	vectors *vector.Index
-	present *roaring.Bitmap // with IndexMissing
+	tags      *dictionary
+	numbers   tree           // the keyOf each number or geohash, and the ID of its document
+	first     column[uint64] // the keyOf a document's first number or geohash
+	multiples int            // documents with more than one number
+	texts     []*string      // by slot, of a sortable field
+	vectors   *vector.Index
 }
 
 // New returns an empty index.
 func New(def *Definition, memory *Memory) (*Index, error) {
-	x := &Index{memory: memory, byKey: map[string]*Document{}, all: roaring.New(), words: newDictionary(), stems: newDictionary()}
+	a, err := memory.open()
+	if err != nil {
+		return nil, err
+	}
+	x := &Index{memory: memory, words: newSortedDictionary(), derived: &dictionary{}, presence: &dictionary{}, paused: map[*Matches]struct{}{}}
+	x.postingMemory.arena, x.documentMemory.arena, x.columnMemory.arena = a, a, a
+	x.docs.memory, x.ids.memory = &x.documentMemory, &x.documentMemory
+	x.resetTables()
 	return x, x.Extend(def)
 }
 
 // Definition returns the current definition.
 func (x *Index) Definition() *Definition { return x.def.Load() }
 
-// Extend replaces the definition by one with more fields. Documents get them with their next Put.
+// Extend replaces the definition by one with more fields or synonyms. Documents get them with their next Put.
 func (x *Index) Extend(def *Definition) error {
 	x.mu.Lock()
-	defer x.mu.Unlock()
+	defer x.unlock()
 	fields := x.fields
 	for _, f := range def.Fields[len(fields):] {
-		var fx fieldIndex
+		fx := fieldIndex{numbers: tree{memory: &x.postingMemory}, first: column[uint64]{memory: &x.columnMemory}}
 		switch f.Type {
 		case Tag:
-			fx.tags = newDictionary()
-		case Numeric, Geo:
-			fx.numbers = newNumberTree()
+			fx.tags = newSortedDictionary()
 		case Vector:
-			a, err := x.memory.vectors()
-			if err == nil {
-				fx.vectors, err = vector.NewIndex(a, f.Vector)
-			}
-			if err != nil {
+			var err error
+			if fx.vectors, err = vector.NewIndex(x.memory.arena, f.Vector); err != nil {
 				return err
 			}
-		}
-		if f.Has(IndexMissing) {
-			fx.present = roaring.New()
 		}
 		fields = append(fields, fx)
 	}
 	x.fields = fields
 	x.def.Store(def)
-	x.account()
 	return nil
+}
+
+func (x *Index) dictionary(kind termKind, field int) *dictionary {
+	switch kind {
+	case wordTerm:
+		return x.words
+	case derivedTerm:
+		return x.derived
+	case presenceTerm:
+		return x.presence
+	}
+	return x.fields[field].tags
 }
 
 // Close frees the index. Running queries fail with ErrClosed, and it must not be changed any more.
@@ -138,304 +122,273 @@ func (x *Index) Close() {
 		return
 	}
 	x.closed = true
+	for _, t := range x.terms.items {
+		for t != nil && len(t.blocks) > 0 {
+			t.dropBlock(&x.postingMemory, 0)
+		}
+	}
+	for slot := range x.keys.items {
+		if doc := x.docs.at(uint32(slot)); doc != nil {
+			doc.terms.free(&x.documentMemory)
+		}
+	}
 	for _, fx := range x.fields {
 		if fx.vectors != nil {
 			fx.vectors.Free()
-			x.memory.arena.Tidy()
 		}
 	}
+	x.resetTables()
+	x.memory.arena.Tidy()
 	x.memory.Count(-x.counted, -x.countedHeap)
 	x.counted, x.countedHeap = 0, 0
 }
 
-// account reports the change of the memory in use. mu is held.
-func (x *Index) account() {
-	var vectors int64
-	n := indexBytes + x.heapBytes + x.words.bytes + x.stems.bytes
+// resetTables frees the structures that do not shrink with the number of documents.
+func (x *Index) resetTables() {
+	for i := range x.fields {
+		fx := &x.fields[i]
+		fx.first.free()
+		fx.numbers.free()
+		x.columnMemory.onHeap -= int64(8 * len(fx.texts))
+		fx.texts = nil
+	}
+	x.docs.free()
+	x.ids.free()
+	x.extras, x.limits, x.bestScore, x.totalLength = map[uint32]*extras{}, noLimits, 0, 0
+	x.keysMu.Lock()
+	defer x.keysMu.Unlock()
+	x.slots = map[string]uint32{}
+}
+
+// unlock ends a change, and reports the change of the memory in use.
+func (x *Index) unlock() {
+	defer x.mu.Unlock()
+	if x.closed {
+		return
+	}
+	x.changes++
+	for _, t := range x.unused {
+		x.prune(t)
+	}
+	x.unused = nil
+	outside, heap := int64(0), indexBytes+x.words.bytes+x.derived.bytes+x.presence.bytes
+	for _, a := range [...]*account{&x.postingMemory, &x.documentMemory, &x.columnMemory} {
+		outside, heap = outside+a.inArena, heap+a.onHeap
+		if a.freedInArena > 16<<20 {
+			a.freedInArena = 0
+			a.arena.Tidy()
+		}
+	}
 	for i := range x.fields {
 		switch fx := &x.fields[i]; {
 		case fx.tags != nil:
-			n += fx.tags.bytes
+			heap += fx.tags.bytes
 		case fx.vectors != nil:
-			vectors += fx.vectors.Bytes()
+			outside += fx.vectors.Bytes()
 		}
-		n += fieldBytes
+		heap += fieldBytes
 	}
-	if n != x.countedHeap || n+vectors != x.counted {
-		x.memory.Count(n+vectors-x.counted, n-x.countedHeap)
-		x.counted, x.countedHeap = n+vectors, n
+	if heap != x.countedHeap || heap+outside != x.counted {
+		x.memory.Count(heap+outside-x.counted, heap-x.countedHeap)
+		x.counted, x.countedHeap = heap+outside, heap
 	}
 }
 
-// Find returns the document of a key, or nil. It does not wait for the changes of other keys.
-func (x *Index) Find(key []byte) *Document {
+// Has reports whether a key is indexed. It does not wait for the changes of other keys.
+func (x *Index) Has(key []byte) bool {
 	x.keysMu.RLock()
 	defer x.keysMu.RUnlock()
-	return x.byKey[string(key)]
+	_, ok := x.slots[string(key)]
+	return ok
 }
 
 // IsCurrent reports whether a key has been indexed with all of the current fields.
 func (x *Index) IsCurrent(key []byte) bool {
-	doc := x.Find(key)
-	return doc != nil && doc.fields == len(x.Definition().Fields)
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	slot, ok := x.slots[string(key)]
+	return ok && int(x.docs.at(slot).fields) == len(x.fields)
 }
 
 // SetExpiry changes when a key expires, and reports whether it is indexed.
 func (x *Index) SetExpiry(key []byte, at int64) bool {
-	doc := x.Find(key)
-	if doc != nil {
-		doc.expireAt.Store(at)
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	slot, ok := x.slots[string(key)]
+	if ok {
+		x.setExpiry(x.docs.at(slot), at)
 	}
-	return doc != nil
+	return ok
 }
 
-// Documents returns all documents, including those that have expired.
-func (x *Index) Documents() []*Document {
+// Keys returns all keys, including those that have expired.
+func (x *Index) Keys() []string {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
-	return slices.DeleteFunc(slices.Clone(x.docs), func(d *Document) bool { return d == nil })
+	keys := make([]string, 0, x.ids.len)
+	for leaf := range x.ids.leaves {
+		for _, p := range x.ids.pairs(leaf) {
+			keys = append(keys, x.keys.items[p.value])
+		}
+	}
+	return keys
 }
-
-// label identifies the n-th vector that a document has in one field.
-func label(id uint32, n int) uint64 { return uint64(n)<<32 | uint64(id) }
 
 // Put adds or replaces the document of a key. After an error the key is not in the index.
 func (x *Index) Put(in *Input) error {
-	def := x.Definition()
-	a, err := analyze(def, in)
-	if err != nil {
+	def, a := x.Definition(), analyses.Get().(*analysis)
+	defer a.release()
+	if err := a.analyze(def, in); err != nil {
 		x.Remove([]byte(in.Key))
 		return err
 	}
+	insertions := x.prepareVectors(in)
 	x.mu.Lock()
-	defer x.mu.Unlock()
-	defer x.account()
-	doc, old := a.doc, x.byKey[in.Key]
-	if old != nil {
-		doc.id, doc.Key = old.id, old.Key
-		x.unlink(old)
+	defer x.unlock()
+	slot, replaces := x.slots[in.Key]
+	if replaces {
+		x.noteChange(slot, true)
+		x.unlink(slot)
 	} else {
-		doc.id = x.allocate(in.Key)
+		slot = x.allocate(in.Key)
 	}
-	x.link(a)
-	if old != nil { // only now, so that the terms which both versions have stay the same objects
-		x.prune(old)
+	err := errNoMemory
+	if x.link(slot, def, in, a) {
+		err = x.putVectors(slot, def, in, insertions)
 	}
+	if err != nil {
+		x.remove(slot)
+	}
+	return err
+}
+
+func (x *Index) allocate(key string) uint32 {
+	slot, ok := x.reserved[key]
+	if ok {
+		delete(x.reserved, key)
+	} else {
+		slot = x.keys.take()
+	}
+	x.keys.items[slot] = key
+	x.documentMemory.onHeap += keyBytes + int64(len(key))
 	x.keysMu.Lock()
-	x.byKey[doc.Key] = doc
+	defer x.keysMu.Unlock()
+	x.slots[key] = slot
+	return slot
+}
+
+// Remove removes the document of a key, if there is one.
+func (x *Index) Remove(key []byte) {
+	if !x.Has(key) {
+		return
+	}
+	x.mu.Lock()
+	defer x.unlock()
+	if slot, ok := x.slots[string(key)]; ok {
+		x.remove(slot)
+	}
+}
+
+func (x *Index) remove(slot uint32) {
+	key := x.keys.items[slot]
+	x.noteChange(slot, false)
+	x.unlink(slot)
+	x.documentMemory.onHeap -= keyBytes + int64(len(key))
+	x.keysMu.Lock()
+	delete(x.slots, key)
 	x.keysMu.Unlock()
-	for i, fx := range x.fields {
-		if fx.vectors == nil {
+	x.release(slot)
+}
+
+// release deletes the vectors of a slot and makes it available.
+func (x *Index) release(slot uint32) {
+	for i := range x.fields {
+		if vectors := x.fields[i].vectors; vectors != nil {
+			deleteVectors(vectors, slot, 0)
+		}
+	}
+	if x.keys.release(slot); len(x.keys.items) == 0 {
+		x.resetTables()
+	}
+}
+
+// label identifies the n-th vector that a document has in one field.
+func label(slot uint32, n int) uint64 { return uint64(n)<<32 | uint64(slot) }
+
+// prepareVectors searches for the neighbors of a document's vectors, which is most of the cost of adding them to a
+// graph. It needs only the read lock, so writers do it in parallel, and beside queries.
+func (x *Index) prepareVectors(in *Input) (list []vector.Insertion) {
+	for i := range in.Fields {
+		for n, v := range in.Fields[i].Vectors {
+			x.mu.RLock()
+			slot, ok := x.slots[in.Key]
+			if !ok {
+				slot, ok = x.reserved[in.Key]
+			}
+			if !ok {
+				slot = uint32(len(x.keys.items)) // has no vectors
+			}
+			list = append(list, x.fields[i].vectors.Prepare(label(slot, n), v, label(crc32.ChecksumIEEE([]byte(in.Key)), n)))
+			x.mu.RUnlock()
+		}
+	}
+	return list
+}
+
+func (x *Index) putVectors(slot uint32, def *Definition, in *Input, insertions []vector.Insertion) error {
+	for i := range in.Fields {
+		vectors := x.fields[i].vectors
+		if vectors == nil {
 			continue
 		}
-		for n, v := range in.Fields[i].Vectors {
-			if err := fx.vectors.Put(label(doc.id, n), v); err != nil {
-				x.remove(doc)
+		for n := range in.Fields[i].Vectors {
+			if err := vectors.Insert(label(slot, n), insertions[0]); err != nil {
 				return fmt.Errorf("field %s: %w", def.Fields[i].Name, err)
 			}
+			insertions = insertions[1:]
 		}
-		deleteVectors(fx.vectors, doc.id, len(in.Fields[i].Vectors))
+		deleteVectors(vectors, slot, len(in.Fields[i].Vectors))
 	}
 	return nil
 }
 
 // deleteVectors deletes a document's vectors from the n-th on.
-func deleteVectors(vectors *vector.Index, id uint32, n int) {
-	for vectors.Delete(label(id, n)) {
+func deleteVectors(vectors *vector.Index, slot uint32, n int) {
+	for vectors.Delete(label(slot, n)) {
 		n++
-	}
-}
-
-// Remove removes the document of a key, if there is one.
-func (x *Index) Remove(key []byte) {
-	doc := x.Find(key)
-	if doc == nil {
-		return
-	}
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	x.remove(doc)
-	x.account()
-}
-
-func (x *Index) remove(doc *Document) {
-	x.unlink(doc)
-	x.prune(doc)
-	x.release(doc.id)
-	x.keysMu.Lock()
-	defer x.keysMu.Unlock()
-	if delete(x.byKey, doc.Key); len(x.byKey) == 0 && len(x.reserved) == 0 { // the tables do not shrink otherwise
-		x.byKey, x.docs, x.freeDocs, x.terms, x.freeTerms = map[string]*Document{}, nil, nil, nil, nil
-	}
-}
-
-func (x *Index) allocate(key string) uint32 {
-	if id, ok := x.reserved[key]; ok {
-		delete(x.reserved, key)
-		return id
-	}
-	return takeID(&x.docs, &x.freeDocs)
-}
-
-// takeID returns an unused position of table.
-func takeID[T any](table *[]*T, free *[]uint32) uint32 {
-	if n := len(*free) - 1; n >= 0 {
-		id := (*free)[n]
-		*free = (*free)[:n]
-		return id
-	}
-	*table = append(*table, nil)
-	return uint32(len(*table) - 1)
-}
-
-// release deletes the vectors of an ID and makes it available.
-func (x *Index) release(id uint32) {
-	for _, fx := range x.fields {
-		if fx.vectors != nil {
-			deleteVectors(fx.vectors, id, 0)
-		}
-	}
-	x.freeDocs = append(x.freeDocs, id)
-}
-
-// link adds a document to all structures but those of vectors.
-func (x *Index) link(a *analysis) {
-	doc := a.doc
-	ids := make([]uint32, len(a.terms))
-	for i, key := range a.terms {
-		t, created := x.dictionaryOf(key.stem).intern(key.text)
-		if created {
-			t.id, t.stem = takeID(&x.terms, &x.freeTerms), key.stem
-			x.terms[t.id] = t
-		}
-		t.add(doc.id)
-		ids[i] = t.id
-	}
-	for i, t := range doc.tokens {
-		doc.tokens[i] = token(ids[t.term()])<<32 | token(uint32(t))
-	}
-	slices.Sort(doc.tokens)
-	bytes := documentBytes + len(doc.Key) + cap(doc.values)*valueBytes + len(doc.tokens)*tokenBytes + len(ids)*postingBytes
-	x.records += int64(len(ids))
-	for i := range doc.values {
-		v, fx := &doc.values[i], &x.fields[doc.values[i].field]
-		if fx.present != nil {
-			fx.present.Add(doc.id)
-		}
-		switch {
-		case !v.indexed:
-			bytes += len(v.text)
-			continue
-		case fx.tags != nil:
-			t, _ := fx.tags.intern(v.text)
-			t.add(doc.id)
-			v.text = t.text
-			bytes += postingBytes
-		default:
-			fx.numbers.ReplaceOrInsert(number{v.number, doc.id})
-			bytes += numberBytes
-		}
-		x.records++
-	}
-	if doc.rare != nil {
-		bytes += expiryBytes
-	}
-	if payload := doc.Payload(); payload != nil {
-		bytes += len(*payload)
-	}
-	x.seq++
-	doc.seq, doc.bytes, x.docs[doc.id] = x.seq, int64(bytes), doc
-	x.all.Add(doc.id)
-	x.count(doc, 1)
-}
-
-func (x *Index) count(doc *Document, sign int64) {
-	x.heapBytes += sign * doc.bytes
-	x.tokens += sign * int64(len(doc.tokens))
-	x.totalLength += float64(sign) * float64(doc.length)
-}
-
-func (x *Index) dictionaryOf(stem bool) *dictionary {
-	if stem {
-		return x.stems
-	}
-	return x.words
-}
-
-// eachTerm yields the IDs of the document's words and stems.
-func (d *Document) eachTerm(yield func(uint32) bool) {
-	for i, t := range d.tokens {
-		if (i == 0 || d.tokens[i-1].term() != t.term()) && !yield(t.term()) {
-			return
-		}
-	}
-}
-
-// unlink undoes link, but leaves empty terms to prune.
-func (x *Index) unlink(doc *Document) {
-	for id := range doc.eachTerm {
-		x.terms[id].remove(doc.id)
-		x.records--
-	}
-	for _, v := range doc.values {
-		fx := &x.fields[v.field]
-		if fx.present != nil {
-			fx.present.Remove(doc.id)
-		}
-		switch {
-		case !v.indexed:
-			continue
-		case fx.tags != nil:
-			fx.tags.find(v.text).remove(doc.id)
-		default:
-			fx.numbers.Delete(number{v.number, doc.id})
-		}
-		x.records--
-	}
-	doc.replaced.Store(true)
-	x.docs[doc.id] = nil
-	x.all.Remove(doc.id)
-	x.count(doc, -1)
-}
-
-// prune removes the terms that only an unlinked document had.
-func (x *Index) prune(doc *Document) {
-	for id := range doc.eachTerm {
-		if t := x.terms[id]; x.dictionaryOf(t.stem).prune(t) {
-			x.terms[id], x.freeTerms = nil, append(x.freeTerms, id)
-		}
-	}
-	for _, v := range doc.values {
-		if tags := x.fields[v.field].tags; tags != nil && v.indexed {
-			tags.prune(tags.find(v.text))
-		}
 	}
 }
 
 // Stats are the counts of an index, and its memory in bytes.
 type Stats struct {
-	Documents, Terms, Records, Tokens int64
-	Writes                            int64
-	Bytes, VectorBytes                int64
-	PostingBytes, TokenBytes          int64
-	DocumentBytes, TagBytes           int64
-	DictionaryBytes                   int64
+	Documents, Terms, Records int64
+	Tokens                    int64 // words, each counted with the weight of its field
+	Writes                    int64
+	Bytes, VectorBytes        int64
+	PostingBytes, TokenBytes  int64
+	DocumentBytes, TagBytes   int64
+	DictionaryBytes           int64
 }
 
 // Stats returns the current figures.
 func (x *Index) Stats() Stats {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
-	s := Stats{Documents: int64(len(x.byKey)), Terms: int64(x.words.tree.Len() + x.stems.tree.Len()), Records: x.records,
-		Tokens: x.tokens, Writes: int64(x.seq), Bytes: x.counted, PostingBytes: x.records * postingBytes,
-		TokenBytes: x.tokens * tokenBytes, DictionaryBytes: x.words.bytes + x.stems.bytes}
-	s.DocumentBytes = x.heapBytes - s.PostingBytes - s.TokenBytes
-	for _, fx := range x.fields {
-		switch {
+	s := Stats{Documents: int64(x.ids.len), Terms: int64(len(x.words.byText) + len(x.derived.byText)), Records: x.postings,
+		Tokens: int64(x.totalLength), Writes: int64(x.lastID), Bytes: x.counted,
+		PostingBytes: x.postingMemory.bytes() - x.occurrenceBytes, TokenBytes: x.occurrenceBytes,
+		DocumentBytes: x.documentMemory.bytes() + x.columnMemory.bytes(), DictionaryBytes: x.words.bytes + x.derived.bytes}
+	for _, t := range x.presence.byText {
+		s.Records -= int64(t.documents)
+	}
+	for i := range x.fields {
+		switch fx := &x.fields[i]; {
 		case fx.vectors != nil:
 			s.VectorBytes += fx.vectors.Bytes()
 		case fx.tags != nil:
 			s.TagBytes += fx.tags.bytes
+		default:
+			s.Records += int64(fx.numbers.len)
 		}
 	}
 	return s

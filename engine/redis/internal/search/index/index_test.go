@@ -1,9 +1,8 @@
-// Tests of the index against a plain model, and of its memory and saved graphs.
+// The fixture of the package's tests, and tests of concurrency, memory and saved graphs.
 
 package index
 
 import (
-	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -17,34 +16,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cachesrv/cachesrv/core/arena"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/query"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/text"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/vector"
 )
-
-// record is the model of a document.
-type record struct {
-	title, body []string
-	tag         string
-	number      float64 // NaN: missing
-	point       [2]float32
-}
-
-var vocabulary = strings.Fields("red green blue black cat cow dog duck")
-
-func randomRecord(rnd *rand.Rand) record {
-	words := func() (list []string) {
-		for range rnd.IntN(5) {
-			list = append(list, vocabulary[rnd.IntN(len(vocabulary))])
-		}
-		return list
-	}
-	r := record{words(), words(), vocabulary[rnd.IntN(4)], float64(rnd.IntN(20)), [2]float32{rnd.Float32(), rnd.Float32()}}
-	if rnd.IntN(8) == 0 {
-		r.number = math.NaN()
-	}
-	return r
-}
 
 func blobOf(p [2]float32) []byte {
 	return binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(nil, math.Float32bits(p[0])), math.Float32bits(p[1]))
@@ -56,11 +32,22 @@ type fixture struct {
 	bytes *atomic.Int64
 }
 
+// The fields of the fixture.
+const (
+	titleField = iota
+	bodyField
+	tagField
+	numberField
+	vectorField
+	placeField
+)
+
 func newFixture(t testing.TB, links int) fixture {
 	def, err := (&Definition{Language: text.English}).With([]Field{
-		{Name: "title", Type: Text, Weight: 2}, {Name: "body", Type: Text, Weight: 1}, {Name: "tag", Type: Tag, Separator: ","},
-		{Name: "n", Type: Numeric, Flags: IndexMissing},
-		{Name: "v", Type: Vector, Element: "FLOAT32", EFRuntime: 50, Vector: vector.Options{Dim: 2, M: links, EFConstruction: 20}}})
+		{Name: "title", Type: Text, Weight: 2}, {Name: "body", Type: Text, Weight: 1},
+		{Name: "tag", Type: Tag, Separator: ",", Flags: Sortable}, {Name: "n", Type: Numeric, Flags: IndexMissing},
+		{Name: "v", Type: Vector, Element: "FLOAT32", EFRuntime: 50, Vector: vector.Options{Dim: 2, M: links, EFConstruction: 20}},
+		{Name: "place", Type: Geo}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,179 +58,172 @@ func newFixture(t testing.TB, links int) fixture {
 	return f
 }
 
-func (f fixture) put(key string, r record) {
-	v, err := f.Definition().Fields[4].ParseVector(blobOf(r.point))
+func (f fixture) tryPut(key string, r record) error {
+	v, err := f.Definition().Fields[vectorField].ParseVector(blobOf(r.point))
 	texts := func(words ...string) FieldInput {
 		return FieldInput{Present: true, Texts: []string{strings.Join(words, " ")}}
 	}
-	in := &Input{Key: key, Score: 1, Language: text.English, Fields: []FieldInput{texts(r.title...), texts(r.body...), texts(r.tag),
-		{Present: !math.IsNaN(r.number), Numbers: []float64{r.number}}, {Present: true, Vectors: []vector.Vector{v}}}}
-	if err := errors.Join(err, f.Put(in)); err != nil {
+	in := &Input{Key: key, ExpireAt: r.expireAt, Score: 1 - r.penalty, Language: text.English, Fields: []FieldInput{
+		texts(r.title...), texts(r.body...), texts(r.tag), {Present: true, Numbers: r.numbers},
+		{Present: true, Vectors: []vector.Vector{v}}, {Present: true, Numbers: []float64{r.place().Score()}}}}
+	if r.fieldsExpired {
+		in.Fields[titleField].ExpireAt, in.Fields[tagField].ExpireAt, in.Fields[numberField].ExpireAt = now, now, now
+	}
+	return errors.Join(err, f.Put(in))
+}
+
+func (f fixture) put(key string, r record) {
+	if err := f.tryPut(key, r); err != nil {
 		f.t.Error(err)
 	}
 }
 
 var center = [2]float32{0.5, 0.5}
 
-func (f fixture) run(s string, dialect int, request Request) (*Result, error) {
+const now = 1000
+
+func (f fixture) plan(s string, dialect int) (*Plan, error) {
 	q, err := query.Parse(s, dialect, map[string]string{"v": string(blobOf(center))})
 	if err != nil {
 		return nil, err
 	}
-	p, err := NewPlan(f.Definition(), q, Options{Dialect: dialect, Slop: -1, MinPrefix: 2, MaxExpansions: 200})
-	if err != nil {
-		return nil, err
-	}
-	p.Explain()
-	return f.Search(p, request)
+	return NewPlan(f.Definition(), q, Options{Dialect: dialect, Slop: -1, MinPrefix: 2, MaxExpansions: 200})
 }
 
-// keys returns the sorted keys that match.
-func (f fixture) keys(s string) (keys []string) {
-	result, err := f.run(s, 2, Request{Scorer: TFIDF})
+// start begins a run that ends with the test.
+func (f fixture) start(s string, request Request) *Matches {
+	p, err := f.plan(s, 2)
 	if err != nil {
 		f.t.Fatal(s, err)
 	}
-	for _, hit := range result.Hits {
+	request.Now = now
+	m := f.Match(p, request)
+	f.t.Cleanup(m.Close)
+	return m
+}
+
+func (f fixture) hits(s string, request Request) []Hit {
+	hits, err := f.start(s, request).Next(math.MaxInt)
+	if err != nil {
+		f.t.Fatal(s, err)
+	}
+	return hits
+}
+
+func keysOf(hits []Hit) (keys []string) {
+	for _, hit := range hits {
 		keys = append(keys, hit.Key)
 	}
-	slices.Sort(keys)
 	return keys
 }
 
-func (r record) distance() float32 {
-	x, y := r.point[0]-center[0], r.point[1]-center[1]
-	return x*x + y*y
-}
+func (f fixture) keys(s string) []string { return keysOf(f.hits(s, Request{})) }
 
-// randomQuery returns a query and what it means.
-func randomQuery(rnd *rand.Rand, depth int) (string, func(record) bool) {
-	a, b, n := vocabulary[rnd.IntN(8)], vocabulary[rnd.IntN(8)], float64(rnd.IntN(20))
-	all := func(r record) []string { return slices.Concat(r.title, r.body) }
-	switch rnd.IntN(8 + 8*min(depth, 1)) {
-	case 0:
-		return a, func(r record) bool { return slices.Contains(all(r), a) }
-	case 1:
-		return "@title:" + a, func(r record) bool { return slices.Contains(r.title, a) }
-	case 2:
-		return a[:2] + "*", func(r record) bool { return strings.Contains(" "+strings.Join(all(r), " "), " "+a[:2]) }
-	case 3:
-		return fmt.Sprintf(`"%s %s"`, a, b), func(r record) bool { return strings.Contains(strings.Join(all(r), " "), a+" "+b) }
-	case 4:
-		return fmt.Sprintf("@tag:{%s|%s}", a, b), func(r record) bool { return r.tag == a || r.tag == b }
-	case 5:
-		return fmt.Sprintf("@n:[(%v %v]", n, n+5), func(r record) bool { return r.number > n && r.number <= n+5 }
-	case 6:
-		return "ismissing(@n)", func(r record) bool { return math.IsNaN(r.number) }
-	case 7:
-		return "@v:[VECTOR_RANGE 0.1 $v]", func(r record) bool { return r.distance() <= 0.1 }
-	}
-	left, x := randomQuery(rnd, depth-1)
-	right, y := randomQuery(rnd, depth-1)
-	switch rnd.IntN(4) {
-	case 0:
-		return "-(" + left + ")", func(r record) bool { return !x(r) }
-	case 1:
-		return "(" + left + " ~" + right + ")", x
-	case 2:
-		return "(" + left + " " + right + ")", func(r record) bool { return x(r) && y(r) }
-	}
-	return "(" + left + "|" + right + ")", func(r record) bool { return x(r) || y(r) }
-}
-
-func TestAgainstModel(t *testing.T) {
-	rnd, f, model := rand.New(rand.NewPCG(1, 2)), newFixture(t, 0), map[string]record{}
-	empty := f.bytes.Load()
-	for range 120 {
-		for range 8 {
-			key := fmt.Sprint("k", rnd.IntN(250))
-			if model[key] = randomRecord(rnd); rnd.IntN(4) > 0 {
-				f.put(key, model[key])
-			} else {
-				delete(model, key)
-				f.Remove([]byte(key))
-			}
-		}
-		s, matches := randomQuery(rnd, 3)
-		var want []string
-		for key, r := range model {
-			if matches(r) {
-				want = append(want, key)
-			}
-		}
-		slices.SortFunc(want, func(a, b string) int { return cmp.Compare(model[a].distance(), model[b].distance()) })
-		nearest := slices.Sorted(slices.Values(want[:min(5, len(want))]))
-		if slices.Sort(want); !slices.Equal(f.keys(s), want) {
-			t.Fatalf("%s: got %v, want %v", s, f.keys(s), want)
-		}
-		if got := f.keys(s + "=>[KNN 5 @v $v]"); !slices.Equal(got, nearest) {
-			t.Fatalf("nearest of %s: got %v, want %v", s, got, nearest)
-		}
-	}
-	for key := range model {
-		f.Remove([]byte(key))
-	}
-	if s := f.Stats(); s.Terms != 0 || s.Records != 0 || s.Bytes-s.VectorBytes != empty {
-		t.Errorf("an empty index has %+v, and had %d bytes", s, empty)
-	}
-	if f.Close(); f.bytes.Load() != 0 {
-		t.Errorf("%d bytes are still counted", f.bytes.Load())
-	}
-}
-
-// A long query must release the lock, and must not return a document that was written meanwhile and does not match.
+// A long query must release the lock, find each key that matches throughout once, and no document that does not match.
 func TestQueriesDuringWrites(t *testing.T) {
 	f := newFixture(t, 4)
-	const stable = 100
-	write := func(i, round int) {
-		f.put(fmt.Sprint("k", i), record{title: []string{fmt.Sprint("w", round), "cat"}, tag: "red", number: float64(round % 2)})
+	const stable = 300
+	write := func(key string, word, n int) {
+		f.put(key, record{title: []string{fmt.Sprint("w", word), "cat"}, tag: "red", numbers: []float64{float64(n)},
+			point: [2]float32{float32(word), 0}})
 	}
 	for i := range stable {
-		f.put(fmt.Sprint("stable", i), record{title: []string{"cat"}, tag: "red", number: 1, point: [2]float32{float32(i), 0}})
+		write(fmt.Sprint("stable", i), i, 1)
 	}
 	var done atomic.Bool
-	var writer sync.WaitGroup
-	writer.Go(func() {
+	var writers sync.WaitGroup
+	writers.Go(func() {
 		for round := 0; !done.Load(); round++ {
-			write(round%7, round)
+			write(fmt.Sprint("k", round%7), round, round%2)
 			f.Remove(fmt.Append(nil, "k", (round+3)%7))
 		}
 	})
-	for range 5 {
-		result, err := f.run(strings.Repeat("@n:[1 1] cat @tag:{red} ", 100), 2, Request{})
-		if err != nil {
-			t.Error(err)
-			break
+	writers.Go(func() {
+		for round := 0; !done.Load(); round++ {
+			write(fmt.Sprint("stable", round*7%stable), round, 1)
 		}
-		found := 0
-		for _, hit := range result.Hits {
-			if hit.Value(f.Definition(), 3, 0).Num != 1 {
+	})
+	defer writers.Wait()
+	defer done.Store(true)
+	for range 5 {
+		found := map[string]int{}
+		for _, hit := range f.hits(strings.Repeat("@n:[1 1] cat @tag:{red} ", 100), Request{Columns: []int{numberField}}) {
+			if found[hit.Key]++; hit.Values[0].Num != 1 {
 				t.Errorf("%s does not match", hit.Key)
 			}
-			if strings.HasPrefix(hit.Key, "stable") {
-				found++
+		}
+		for i := range stable {
+			if n := found[fmt.Sprint("stable", i)]; n != 1 {
+				t.Fatalf("stable%d was found %d times", i, n)
 			}
 		}
-		if found != stable {
-			t.Errorf("%d of %d unchanged documents were found", found, stable)
-		}
 	}
-	done.Store(true)
-	writer.Wait()
 }
 
 func TestDeadline(t *testing.T) {
 	f, rnd := newFixture(t, 0), rand.New(rand.NewPCG(3, 4))
 	for i := range 50 {
-		f.put(fmt.Sprint(i), randomRecord(rnd))
+		f.put(fmt.Sprint(i), randomRecord(rnd, false))
 	}
-	result, err := f.run(strings.Repeat("@n:[0 20] ", 1000), 2, Request{Deadline: time.Unix(1, 0)})
-	if err != nil || !result.TimedOut {
-		t.Errorf("got %v, %v", result, err)
+	m := f.start(strings.Repeat("@n:[0 999] ", 200), Request{Deadline: time.Unix(1, 0)})
+	hits, err := m.Next(100)
+	if !errors.Is(err, ErrTimeout) {
+		t.Errorf("got %d hits and %v", len(hits), err)
+	}
+	got := keysOf(hits)
+	m.Deadline = time.Time{}
+	hits, err = m.Next(100)
+	if got = append(got, keysOf(hits)...); err != nil || !slices.Equal(got, f.keys("@n:[0 999]")) {
+		t.Errorf("after a timeout, the run has returned %v and %v", got, err)
 	}
 	f.Close()
-	if _, err := f.run("*", 2, Request{}); !errors.Is(err, ErrClosed) {
+	if _, err := f.start("*", Request{}).Next(1); !errors.Is(err, ErrClosed) {
 		t.Errorf("on a closed index: %v", err)
+	}
+}
+
+func TestReserve(t *testing.T) {
+	f, errRefused := newFixture(t, 0), errors.New("refused")
+	for i := range 1000 {
+		f.put(fmt.Sprint(i), record{})
+	}
+	refuse := func(int64) error {
+		f.put("other", record{}) // the index must not be locked
+		return errRefused
+	}
+	for k, want := range map[int]error{10: nil, 1000: errRefused} {
+		if _, _, err := f.start("*", Request{Reserve: refuse}).Top(k, Order{Value: ByScore}); !errors.Is(err, want) {
+			t.Errorf("the best %d: got %v, want %v", k, err, want)
+		}
+	}
+}
+
+// A document that does not fit in the arena must leave nothing behind.
+func TestFullArena(t *testing.T) {
+	f, rnd := newFixture(t, 0), rand.New(rand.NewPCG(11, 12))
+	for i := range 100 {
+		f.put(fmt.Sprint(i), randomRecord(rnd, true))
+	}
+	for size := 1 << 20; size >= 16; size /= 2 {
+		for f.memory.arena.Alloc(size, arena.Fixed) != 0 {
+		}
+	}
+	failures := 0
+	for i := range 2000 {
+		key := fmt.Sprint(i % 500)
+		err := f.tryPut(key, randomRecord(rnd, true))
+		if (err == nil) != f.Has([]byte(key)) {
+			t.Fatalf("the result of Put is %v, but Has is %v", err, f.Has([]byte(key)))
+		}
+		if err != nil {
+			failures++
+		}
+	}
+	for _, key := range f.Keys() {
+		f.Remove([]byte(key))
+	}
+	if s := f.Stats(); failures == 0 || s.Terms != 0 || s.Records != 0 || s.PostingBytes != 0 || s.DocumentBytes != 0 {
+		t.Errorf("after %d failures, the empty index has %+v", failures, s)
 	}
 }
 
@@ -251,7 +231,7 @@ func savedGraphs(t testing.TB, n int) (fixture, []record) {
 	f, rnd := newFixture(t, 4), rand.New(rand.NewPCG(5, 6))
 	records := make([]record, n)
 	for i := range records {
-		records[i] = randomRecord(rnd)
+		records[i] = randomRecord(rnd, false)
 		f.put(fmt.Sprint(i), records[i])
 	}
 	return f, records
@@ -305,19 +285,23 @@ func FuzzLoadGraphs(f *testing.F) {
 func FuzzSearch(f *testing.F) {
 	rnd := rand.New(rand.NewPCG(7, 8))
 	for range 10 {
-		s, _ := randomQuery(rnd, 2)
-		f.Add(s)
+		f.Add(randomQuery(rnd, 2).text)
 	}
 	f.Add("(%cat% w'd*')=>{$slop:1;$inorder:true}=>[KNN 2 @v $v AS d]")
 	x, _ := savedGraphs(f, 20)
 	f.Fuzz(func(_ *testing.T, s string) {
 		for dialect := 1; dialect <= 2; dialect++ {
-			_, _ = x.run(s, dialect, Request{Scorer: Scorer(len(s) % len(Scorers))}) // most inputs are invalid
+			if p, err := x.plan(s, dialect); err == nil {
+				p.Explain()
+				m := x.Match(p, Request{Scorer: Scorer(len(s) % len(Scorers)), Explain: true, Profile: dialect == 1})
+				_, _, _ = m.Top(3, Order{Value: ByScore}) // it must not panic
+				m.Close()
+			}
 		}
 	})
 }
 
-// The memory that counts against maxmemory is an estimate, which must stay near the real figure.
+// The part of the memory that is on the Go heap is estimated, and must stay near the real figure.
 func TestMemoryEstimate(t *testing.T) {
 	live := func() int64 {
 		var m runtime.MemStats
@@ -326,14 +310,21 @@ func TestMemoryEstimate(t *testing.T) {
 		runtime.ReadMemStats(&m)
 		return int64(m.HeapAlloc)
 	}
+	for i := range 2000 {
+		text.English.Stem(fmt.Sprint("w", i)) // the cache of stems is not part of an index
+	}
 	f, rnd, before := newFixture(t, 0), rand.New(rand.NewPCG(9, 10)), live()
 	for i := range 2000 {
-		r := randomRecord(rnd)
+		r := randomRecord(rnd, false)
 		r.tag, r.body = fmt.Sprint("user", i/4), append(r.body, fmt.Sprint("w", i), fmt.Sprint("x", rnd.IntN(100)))
 		f.put(fmt.Sprint("document:", i), r)
 	}
 	used, s := live()-before, f.Stats()
-	if estimate := s.Bytes - s.VectorBytes; estimate < used*3/4 || estimate > used*4/3 {
+	inArena := f.postingMemory.inArena + f.documentMemory.inArena + f.columnMemory.inArena
+	if used := f.memory.arena.Used(); inArena > used || inArena+s.VectorBytes < used {
+		t.Errorf("counted %d bytes in the arena beside %d of vectors, but %d are in use", inArena, s.VectorBytes, used)
+	}
+	if estimate := s.Bytes - s.VectorBytes - inArena; estimate < used*3/4 || estimate > used*4/3 {
 		t.Errorf("estimated %d bytes, but %d are in use", estimate, used)
 	}
 }

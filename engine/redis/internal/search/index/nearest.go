@@ -4,11 +4,9 @@ package index
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
-	"github.com/RoaringBitmap/roaring/v2"
-
+	"github.com/cachesrv/cachesrv/engine/redis/internal/search/expr"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/query"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/vector"
 )
@@ -21,157 +19,154 @@ const (
 )
 
 // distance returns the distance to the nearest of a document's vectors.
-func (r *Result) distance(n *node, doc *Document) (nearest float32, found bool) {
-	values := doc.valuesOf(n.field, r.Now)
-	if len(values) == 0 {
+func (m *Matches) distance(n *node, slot uint32) (nearest float32, found bool) {
+	if m.x.fieldExpired(slot, n.field, m.Now) {
 		return 0, false
 	}
-	for i := range int(values[0].number) {
-		if d, ok := r.x.fields[n.field].vectors.Distance(n.vector, label(doc.id, i)); ok && (!found || d < nearest) {
+	for i := 0; i == 0 || m.plan.def.JSON; i++ {
+		d, ok := m.x.fields[n.field].vectors.Distance(n.vector, label(slot, i))
+		if !ok {
+			break
+		}
+		if m.work += 4 + len(n.vector.Data)/256; !found || d < nearest {
 			nearest, found = d, true
 		}
 	}
 	return nearest, found
 }
 
-// direct returns the query for the vector index, and whether that should be asked rather than scanned.
-func (r *Result) direct(n *node) (q vector.Query, ok bool) {
-	f := &r.plan.def.Fields[n.field]
+// direct returns the query for the vector index, and whether that may be asked.
+func (m *Matches) direct(n *node) (q vector.Query, ok bool) {
+	f := &m.plan.def.Fields[n.field]
 	q.EF, q.Epsilon = cmp.Or(n.Vector.EF, f.EFRuntime), float32(cmp.Or(n.Vector.Epsilon, f.Epsilon))
-	if q.Deadline = time.Now().Add(graphTime); !r.Deadline.IsZero() && r.Deadline.Before(q.Deadline) {
-		q.Deadline = r.Deadline
+	if q.Deadline = time.Now().Add(graphTime); !m.Deadline.IsZero() && m.Deadline.Before(q.Deadline) {
+		q.Deadline = m.Deadline
 	}
-	return q, !n.Vector.Exact && (f.Vector.M > 0 || r.x.fields[n.field].vectors.Len() <= maxDirectScan/f.Vector.Dim)
+	return q, !n.Vector.Exact && (f.Vector.M > 0 || m.x.fields[n.field].vectors.Len() <= maxDirectScan/f.Vector.Dim)
 }
 
-// scan calls f with the distance of each document in a set; nil is all documents.
-func (r *Result) scan(n *node, set *roaring.Bitmap, f func(*Document, float32)) {
-	if set == nil {
-		set = r.x.all.Clone()
+// idOf returns the document of a vector, or 0 if its key is only reserved or its field has expired.
+func (m *Matches) idOf(n *node, label uint64) DocID {
+	doc := m.x.docs.at(uint32(label))
+	if doc == nil || m.x.fieldExpired(uint32(label), n.field, m.Now) {
+		return 0
 	}
-	r.eachDocument(set, 4+r.plan.def.Fields[n.field].Vector.Dim/64, func(doc *Document) {
-		if d, ok := r.distance(n, doc); ok {
-			f(doc, d)
-		}
-	})
+	return doc.id
 }
 
-// withinRange finds the documents of a VECTOR_RANGE clause and keeps their distances.
-func (r *Result) withinRange(n *node) *roaring.Bitmap {
-	set, radius := roaring.New(), float32(n.Max)
-	n.distances = map[uint32]float32{}
-	add := func(doc *Document, d float32) {
-		if doc != nil && d <= radius && set.CheckedAdd(doc.id) {
-			n.distances[doc.id] = d
-		}
+// openVectorRange lists the documents of a VECTOR_RANGE clause, or measures each candidate if those are few.
+func (m *Matches) openVectorRange(n *node, candidates int) iterator {
+	vectors, radius := m.x.fields[n.field].vectors, float32(n.Max)
+	few := vectors.Len() / 4
+	if vectors.Options().M > 0 {
+		few = min(few, 256)
 	}
-	if q, ok := r.direct(n); ok {
-		if hits, err := r.x.fields[n.field].vectors.Range(n.vector, radius, q, nil); err == nil {
-			for _, hit := range hits {
-				add(r.x.document(uint32(hit.Label)), hit.Distance)
+	if q, ok := m.direct(n); ok && candidates > few {
+		m.work += workSlice
+		if hits, err := vectors.Range(n.vector, radius, q, nil); err == nil {
+			ids := make([]DocID, len(hits))
+			for i, hit := range hits {
+				ids[i] = m.idOf(n, hit.Label)
 			}
-			r.pause(workSlice)
-			return set
+			m.reserve(int64(len(ids)) * 8)
+			return &idList{ids: sortIDs(ids)}
 		}
-		r.pause(workSlice)
 	}
-	if !r.stopped() {
-		r.scan(n, nil, add)
-	}
-	return set
+	return &filter{constant{m: m}, func(slot uint32) bool {
+		d, ok := m.distance(n, slot)
+		return ok && d <= radius
+	}}
 }
 
-// remeasure updates the VECTOR_RANGE clauses for a document that was written after they were evaluated. The read lock is
-// held.
-func (r *Result) remeasure(n *node, doc *Document) {
-	for _, child := range n.children {
-		r.remeasure(child, doc)
-	}
-	if n.Kind != query.VectorRange || n.distances == nil {
+// findNeighbors finds the K nearest of the documents that the root matches, once. After a timeout they are the nearest
+// of some of them.
+func (m *Matches) findNeighbors() {
+	if m.searched {
 		return
 	}
-	if d, ok := r.distance(n, doc); ok && d <= float32(n.Max) {
-		n.distances[doc.id] = d
-	} else {
-		delete(n.distances, doc.id)
-	}
-}
-
-// neighbor is a candidate of KNN.
-type neighbor struct {
-	doc      *Document
-	distance float32
-}
-
-func compareNeighbors(a, b neighbor) int {
-	return cmp.Or(cmp.Compare(a.distance, b.distance), cmp.Compare(a.doc.seq, b.doc.seq))
-}
-
-// selectNearest finds the K nearest documents of a set that are hits; nil is all documents.
-func (r *Result) selectNearest(set *roaring.Bitmap, exact bool) {
-	n, start := r.plan.nearest, time.Now()
-	k := min(n.Vector.K, len(r.x.byKey))
-	if k == 0 {
-		return
-	}
-	accepts := func(doc *Document) bool {
-		if doc.seq > r.startSeq {
-			r.dropDeadTerms()
-			r.remeasure(r.plan.root, doc)
+	m.searched = true
+	n, start := m.plan.nearest, time.Now()
+	if k := min(n.Vector.K, m.x.ids.len); k > 0 {
+		best := NewRanking(k, false)
+		if !m.searchNearest(n, best) {
+			m.scanNearest(n, best)
 		}
-		return r.accepts(doc, exact)
+		m.neighbors = best.Sorted()
 	}
-	found, ok := r.searchNearest(n, k, set, accepts)
-	if !ok && r.pause(workSlice) {
-		found = r.scanNearest(n, k, set, accepts)
+	m.finish()
+	m.nearestCost = cost{uint64(len(m.neighbors)), time.Since(start)}
+}
+
+func (m *Matches) scanNearest(n *node, best *Ranking) {
+	for m.rewind(); m.advance(); {
+		if d, ok := m.distance(n, m.docs.slot); ok {
+			m.offer(best, expr.Num(float64(d)), m.next-1)
+		}
 	}
-	n.distances = make(map[uint32]float32, len(found))
-	for _, one := range found {
-		n.distances[one.doc.id] = one.distance
-		r.Hits = append(r.Hits, Hit{Document: one.doc})
-	}
-	n.count, n.took = uint64(len(found)), time.Since(start)
+}
+
+// visit makes a document the current one, whatever the position, and reports whether it is a hit.
+func (m *Matches) visit(id DocID) bool {
+	m.rewind()
+	return id != 0 && m.test(id) == id
 }
 
 // searchNearest asks the vector index. It returns false if a scan is cheaper, or if this search has taken too long.
-func (r *Result) searchNearest(n *node, k int, set *roaring.Bitmap, accepts func(*Document) bool) ([]neighbor, bool) {
-	vectors := r.x.fields[n.field].vectors
-	q, ok := r.direct(n)
-	if set != nil && ok {
-		// A graph search computes about 20 distances for each candidate that it keeps, and has to pass over the documents
-		// that the filter rejects.
-		size, all := float64(set.GetCardinality()), float64(vectors.Len())
-		ok = vectors.Options().M > 0 && size*size > 20*float64(max(q.EF, k))*all
-	}
-	if !ok {
-		return nil, false
-	}
-	q.Filter = func(l uint64) bool {
-		doc := r.x.document(uint32(l))
-		return doc != nil && (set == nil || set.Contains(doc.id)) && len(doc.valuesOf(n.field, r.Now)) > 0 && accepts(doc)
-	}
-	for q.K = k; ; q.K *= 2 { // repeats only if documents have several vectors
-		hits, err := vectors.Search(n.vector, q, nil)
-		found := make([]neighbor, 0, len(hits))
-		seen := roaring.New()
-		for _, hit := range hits {
-			if id := uint32(hit.Label); seen.CheckedAdd(id) {
-				found = append(found, neighbor{r.x.docs[id], hit.Distance})
-			}
+func (m *Matches) searchNearest(n *node, best *Ranking) bool {
+	vectors := m.x.fields[n.field].vectors
+	q, ok := m.direct(n)
+	filtered := m.plan.root.Kind != query.All || m.only != nil
+	if filtered && ok {
+		// A graph search computes about 20 distances for each candidate that it keeps, seeks it in each term, and has to
+		// pass over the documents that the filter rejects.
+		size, all := m.clause.share*float64(m.documents), float64(vectors.Len())
+		if m.only != nil {
+			size = min(size, float64(len(m.only.ids)))
 		}
-		if err != nil || len(found) >= k || len(hits) < q.K {
-			slices.SortFunc(found, compareNeighbors)
-			return found[:min(k, len(found))], err == nil
+		ok = vectors.Options().M > 0 && size*size > float64((20+4*m.expansions)*max(q.EF, best.k))*all
+	}
+	if !ok || m.x.lastID != m.horizon && filtered { // lists of IDs lack the keys that were written since the start
+		return false
+	}
+	unrestricted := !filtered && m.Visible == nil && m.x.timedKeys == 0
+	q.Filter = func(label uint64) bool {
+		id := m.idOf(n, label)
+		return id != 0 && (unrestricted || m.visit(id))
+	}
+	for q.K = best.k; ; q.K *= 2 { // repeats only if documents have several vectors
+		hits, err := vectors.Search(n.vector, q, nil)
+		if err != nil || m.err != nil {
+			m.work += workSlice
+			return false
+		}
+		if found := distinct(hits, m.plan.def.JSON); len(found) >= best.k || len(hits) < q.K {
+			m.rankNeighbors(n, found, best)
+			return true
 		}
 	}
 }
 
-func (r *Result) scanNearest(n *node, k int, set *roaring.Bitmap, accepts func(*Document) bool) []neighbor {
-	best := NewTop(k, compareNeighbors)
-	r.scan(n, set, func(doc *Document, d float32) {
-		if one := (neighbor{doc, d}); best.Wants(one) && accepts(doc) {
-			best.Add(one)
+// distinct keeps the first vector of each document, if those can have several.
+func distinct(hits []vector.Hit, several bool) (kept []vector.Hit) {
+	if !several {
+		return hits
+	}
+	seen := make(map[uint32]bool, len(hits))
+	for _, hit := range hits {
+		if slot := uint32(hit.Label); !seen[slot] {
+			seen[slot], kept = true, append(kept, hit)
 		}
-	})
-	return best.Sorted()
+	}
+	return kept
+}
+
+func (m *Matches) rankNeighbors(n *node, found []vector.Hit, best *Ranking) {
+	for _, one := range found {
+		id := m.idOf(n, one.Label)
+		if hit := best.Offer(expr.Num(float64(one.Distance)), id); hit != nil {
+			m.visit(id)
+			m.describe(hit, id)
+		}
+	}
+	m.reserve(int64(len(found)) * m.rankedBytes())
 }

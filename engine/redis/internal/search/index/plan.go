@@ -8,7 +8,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"github.com/cachesrv/cachesrv/engine/redis/geo"
@@ -23,7 +22,7 @@ type Options struct {
 	Language    *text.Language // nil: the definition's
 	Verbatim    bool           // no stemming
 	NoStopWords bool
-	Slop        int // for the intersection at the root; negative: any
+	Slop        int // for the intersections that have none of their own; negative: any
 	InOrder     bool
 	Fields      []string // the text fields to search; nil: all
 	Keys        []string // the keys to search; nil: all
@@ -32,7 +31,7 @@ type Options struct {
 	MaxExpansions int // terms that a pattern may stand for
 }
 
-// Plan is for one run, by one goroutine.
+// Plan is immutable once it is made.
 type Plan struct {
 	// Distances are the names under which vector clauses yield their distances.
 	Distances []string
@@ -42,11 +41,10 @@ type Plan struct {
 	root    *node // selects the documents, or those that nearest chooses from
 	nearest *node
 	yields  []*node // by position in Distances
-	leaves  []*node // those that have terms
 
 	allText, stemmed, phonetic fieldMask
 	bySound                    *bool // the attribute $phonetic of the clause that is being compiled
-	clauses                    int
+	clauses, words             int
 	err                        error
 }
 
@@ -59,22 +57,11 @@ type node struct {
 	text     string    // normalized
 	stem     string    // of a word; "": the word is searched verbatim
 	sound    string    // of a word; see soundOf
+	synonyms []string  // the groups of a word
 	phrase   bool
+	inFields bool // it follows the names of text fields
 	vector   vector.Vector
-	area     geo.Search
-
-	// These are set by the run.
-	terms     []termMatch
-	distances map[uint32]float32
-	count     uint64 // of candidates
-	took      time.Duration
-}
-
-// termMatch is a term that a clause stands for.
-type termMatch struct {
-	*term
-	mask      fieldMask
-	documents int
+	area     *geo.Search
 }
 
 func nothing() *node { return &node{Node: &query.Node{Kind: query.Or, Weight: 1}} }
@@ -84,7 +71,7 @@ func NewPlan(def *Definition, q *query.Node, o Options) (*Plan, error) {
 	if o.Language == nil {
 		o.Language = def.Language
 	}
-	p := &Plan{def: def, options: o, allText: def.textMask(0), stemmed: def.textMask(NoStem)}
+	p := &Plan{def: def, options: o, allText: def.indexedText, stemmed: def.textMask(NoStem)}
 	p.phonetic = p.allText.without(def.textMask(Phonetic))
 	mask := p.allText
 	if o.Fields != nil {
@@ -100,11 +87,6 @@ func NewPlan(def *Definition, q *query.Node, o Options) (*Plan, error) {
 	if p.root == nil {
 		p.root = nothing()
 	}
-	if p.root.Kind == query.And && !p.root.phrase && (o.Slop >= 0 || o.InOrder) {
-		root := *p.root.Node
-		root.Slop, root.InOrder = o.Slop, o.InOrder
-		p.root.Node = &root
-	}
 	return p, p.err
 }
 
@@ -114,11 +96,6 @@ func (p *Plan) Neighbors() int {
 		return -1
 	}
 	return p.nearest.Vector.K
-}
-
-// HasText reports whether the query has a text clause.
-func (p *Plan) HasText() bool {
-	return slices.ContainsFunc(p.leaves, func(n *node) bool { return n.field < 0 })
 }
 
 func (p *Plan) fail(err error) *node {
@@ -141,6 +118,9 @@ func (p *Plan) compile(q *query.Node, mask fieldMask) *node {
 		return p.compileOperator(q, mask)
 	case query.InFields:
 		n := p.compile(q.Children[0], mask.and(p.maskOf(q, p.options.Dialect > 1)))
+		if n != nil {
+			n.inFields = true
+		}
 		return inherit(n, q)
 	case query.Phrase:
 		return p.compilePhrase(q, mask)
@@ -170,6 +150,9 @@ func inherit(n *node, outer *query.Node) *node {
 	if n == nil || outer.Weight == 1 && outer.Slop < 0 && !outer.InOrder {
 		return n
 	}
+	if n.Kind == query.Tags || n.Kind == query.Optional {
+		return weigh(n, outer.Weight)
+	}
 	q := *n.Node
 	if q.Weight *= outer.Weight; !n.phrase && (outer.Slop >= 0 || outer.InOrder) {
 		q.Slop, q.InOrder = outer.Slop, outer.InOrder
@@ -178,10 +161,56 @@ func inherit(n *node, outer *query.Node) *node {
 	return n
 }
 
+// weigh multiplies the weight of a clause. Tags and optional clauses pass it on to their children; as in Redis, it
+// counts twice for a list of tags.
+func weigh(n *node, weight float64) *node {
+	if weight == 1 {
+		return n
+	}
+	passes := n.Kind == query.Tags || n.Kind == query.Optional
+	if passes {
+		for _, child := range n.children {
+			weigh(child, weight)
+		}
+	}
+	if !passes || len(n.children) > 1 {
+		q := *n.Node
+		q.Weight *= weight
+		n.Node = &q
+	}
+	return n
+}
+
+// unweighted returns a copy of a clause with the weight 1.
+func unweighted(q *query.Node) *query.Node {
+	plain := *q
+	plain.Weight = 1
+	return &plain
+}
+
+// absorbs reports whether a child of an intersection or union is merged with it. As in Redis, that happens to one of the
+// first two, and decides between which words a score measures distances.
+func (p *Plan) absorbs(n, child *node) bool {
+	first := len(n.children) == 0 || len(n.children) == 1 && p.options.Dialect > 1
+	return first && (n.Kind == query.And || n.Kind == query.Or) && child.Kind == n.Kind && !child.phrase && !child.inFields &&
+		child.Weight == 1 && child.Slop == n.Slop && child.InOrder == n.InOrder
+}
+
 func (p *Plan) compileOperator(q *query.Node, mask fieldMask) *node {
 	n := &node{Node: q}
+	if o := p.options; q.Kind == query.And && (o.Slop >= 0 || o.InOrder) {
+		near := *q
+		if near.InOrder = q.InOrder || o.InOrder; q.Slop < 0 {
+			near.Slop = o.Slop
+		}
+		n.Node = &near
+	}
 	for _, child := range q.Children {
-		if c := p.compile(child, mask); c != nil {
+		switch c := p.compile(child, mask); {
+		case c == nil:
+		case p.absorbs(n, c):
+			n.children = append(n.children, c.children...)
+		default:
 			n.children = append(n.children, c)
 		}
 	}
@@ -190,6 +219,9 @@ func (p *Plan) compileOperator(q *query.Node, mask fieldMask) *node {
 		return nil
 	case len(n.children) == 1 && (q.Kind == query.And || q.Kind == query.Or):
 		return inherit(n.children[0], q)
+	case q.Kind == query.Optional:
+		n.Node = unweighted(q)
+		return weigh(n, q.Weight)
 	}
 	return n
 }
@@ -246,7 +278,7 @@ func (p *Plan) onField(q *query.Node, want FieldType) *node {
 	return n
 }
 
-// maxVectorClauses bounds the memory of distances, which are kept for every document within range.
+// maxVectorClauses bounds the searches of vector indexes, and the distances of each hit.
 const maxVectorClauses = 64
 
 func (p *Plan) compileRadius(q *query.Node) *node {
@@ -254,7 +286,7 @@ func (p *Plan) compileRadius(q *query.Node) *node {
 	if !shape.At.Valid() || !(shape.Radius > 0) || math.IsInf(shape.Radius, 0) {
 		return p.fail(errors.New("invalid longitude, latitude or radius"))
 	}
-	n.area = shape.Search()
+	n.area = new(shape.Search())
 	return n
 }
 
@@ -276,8 +308,8 @@ func (p *Plan) compileTags(q *query.Node) *node {
 		}
 		n.children = append(n.children, &node{Node: tag, field: n.field, text: f.normalizeTag(tag.Text)})
 	}
-	p.leaves = append(p.leaves, n)
-	return n
+	n.Node = unweighted(q)
+	return weigh(n, q.Weight)
 }
 
 var errNotPhonetic = errors.New("field does not support phonetics")
@@ -293,6 +325,9 @@ func (p *Plan) compileWord(q *query.Node, mask fieldMask, stem bool) *node {
 		case stem && n.text != "" && mask.and(p.stemmed) != fieldMask{}:
 			n.stem = p.options.Language.Stem(n.text)
 		}
+		if stem {
+			n.synonyms = p.def.Synonyms[n.text]
+		}
 		switch indexed := mask.and(p.phonetic) != (fieldMask{}); {
 		case !indexed && p.bySound != nil && *p.bySound:
 			return p.fail(errNotPhonetic)
@@ -300,7 +335,7 @@ func (p *Plan) compileWord(q *query.Node, mask fieldMask, stem bool) *node {
 			n.sound = soundOf(n.text)
 		}
 	}
-	if p.leaves = append(p.leaves, n); len(p.leaves) > query.MaxNodes {
+	if p.words++; p.words > query.MaxNodes {
 		return p.fail(fmt.Errorf("the query has more than %d words", query.MaxNodes))
 	}
 	return n
@@ -355,7 +390,8 @@ func (n *node) highlights(p *Plan, word, stem string) bool {
 	case n.field >= 0:
 		return slices.ContainsFunc(n.children, func(c *node) bool { return c.highlights(p, word, stem) })
 	case n.Kind == query.Word:
-		return word == n.text || n.stem != "" && stem == n.stem || n.sound != "" && soundOf(word) == n.sound
+		return word == n.text || n.stem != "" && stem == n.stem || n.sound != "" && soundOf(word) == n.sound ||
+			slices.ContainsFunc(p.def.Synonyms[word], func(group string) bool { return slices.Contains(n.synonyms, group) })
 	}
 	_, match := n.matcher(p.options.MinPrefix)
 	return match != nil && match(word)

@@ -1,12 +1,10 @@
-// Scoring functions.
+// Scoring functions, and the limits of their results.
 
 package index
 
 import (
 	"math"
 	"math/bits"
-
-	"github.com/cachesrv/cachesrv/engine/redis/internal/search/query"
 )
 
 // Scorer selects how hits are ranked.
@@ -35,124 +33,196 @@ const (
 	tanhFactor = 4
 )
 
-func (r *Result) score(doc *Document) float64 {
-	switch r.Scorer {
+// scoring is the part of a run that scores need.
+type scoring struct {
+	documents     int // at the start
+	averageLength float64
+	topScore      float64 // for BM25StdNorm
+	positions     []int32 // scratch
+
+	rounds     bool    // a weight is a fraction, so a score may exceed its limit in the last digit
+	limit      float64 // of the scores up to boundUntil
+	boundUntil DocID
+}
+
+// score returns that of the current document.
+func (m *Matches) score() float64 {
+	doc := m.x.docs.at(m.docs.slot)
+	switch m.Scorer {
 	case DocScore:
-		return doc.Score
+		return float64(doc.score)
 	case Hamming:
-		return hamming(doc.Payload(), r.Payload)
+		return hamming(m.x.payload(m.docs.slot), m.Payload)
 	}
-	sum := r.sum(r.plan.root, doc)
-	switch r.Scorer {
-	case DisMax:
+	root := m.root.match()
+	sum := m.sum(root, doc.length)
+	switch norm := m.norm(doc); {
+	case m.Scorer == DisMax:
 		return sum
-	case BM25Std, BM25StdNorm:
-		return sum * doc.Score
-	case BM25StdTanh:
-		return math.Tanh(sum * doc.Score / tanhFactor)
-	case TFIDF:
-		sum /= max(float64(doc.maxFrequency), 1)
-	case TFIDFDocNorm:
-		sum /= max(float64(doc.length), 1)
-	}
-	return sum * doc.Score / r.spread(r.plan.root, doc)
-}
-
-// sum adds up the scores of the clauses that a document matches. It matches n.
-func (r *Result) sum(n *node, doc *Document) (sum float64) {
-	switch n.Kind {
-	case query.And, query.Or, query.Optional:
-		for _, child := range n.children {
-			if n.Kind != query.And && !r.match(child, doc) {
-				continue
-			}
-			if one := r.sum(child, doc); r.Scorer == DisMax && n.Kind == query.Or {
-				sum = max(sum, one)
-			} else {
-				sum += one
-			}
-		}
-	case query.Not:
-	case query.Tags:
-		for _, v := range doc.valuesOf(n.field, r.Now) {
-			if t := n.findTag(v.text); t != nil && v.indexed {
-				sum += r.termScore(1, r.idf(t.documents), doc)
-			}
-		}
-	case query.All, query.Range, query.Radius, query.Missing, query.VectorRange:
-		sum = r.termScore(1, 1, doc)
+	case m.Scorer < BM25:
+		return m.scale(sum * float64(doc.score))
+	case norm == 0:
+		return 0
 	default:
-		sum = r.textScore(n, doc)
+		return float64(doc.score) * sum / norm / m.spread(root)
 	}
-	return sum * n.Weight
 }
 
-func (r *Result) textScore(n *node, doc *Document) (sum float64) {
-	term, frequency := 0, 0.0
-	add := func() {
-		if frequency == 0 {
-			return
-		}
-		if one := r.termScore(frequency, r.idf(n.terms[term].documents), doc); r.Scorer == DisMax {
+// norm is what the TFIDF scorers divide by. As in Redis, they give 0 to a document without words.
+func (m *Matches) norm(doc *document) float64 {
+	switch m.Scorer {
+	case TFIDF:
+		return float64(doc.maxFrequency)
+	case TFIDFDocNorm:
+		return float64(doc.length)
+	}
+	return 1
+}
+
+// scale is the last step of the variants of BM25Std.
+func (m *Matches) scale(score float64) float64 {
+	switch m.Scorer {
+	case BM25StdTanh:
+		return math.Tanh(score / tanhFactor)
+	case BM25StdNorm:
+		return score / m.topScore
+	}
+	return score
+}
+
+// sum adds up the scores of the parts of a match, in a document of some length.
+func (m *Matches) sum(p *match, length float32) (sum float64) {
+	switch p.kind {
+	case noMatch:
+		return 0
+	case termMatch:
+		return m.termScore(p.weight, p.reader.frequency(), p.reader.idf, length)
+	case wildcardMatch, numberMatch:
+		return m.termScore(p.weight, 1, m.constantIDF(p.kind), length)
+	case patternMatch:
+		return p.weight * m.sum(p.parts[0], length)
+	}
+	for _, part := range p.parts {
+		if one := m.sum(part, length); m.Scorer == DisMax && p.kind == orMatch {
 			sum = max(sum, one)
 		} else {
 			sum += one
 		}
 	}
-	for i, t := range r.tokens(n, doc) {
-		if i != term {
-			add()
-			term, frequency = i, 0
-		}
-		frequency += r.plan.def.weights[t.textID()]
+	return p.weight * sum
+}
+
+// frequency counts the term's occurrences in all fields of the current document, each with the weight of its field.
+func (r *reader) frequency() float64 {
+	if r.weights == nil {
+		return 1
 	}
-	add()
-	return sum
+	var sum float32
+	for o := range r.occurrences().all {
+		sum += r.weights[o.textID]
+	}
+	return float64(sum)
 }
 
 // idf is the inverse document frequency of a term that so many documents have.
-func (r *Result) idf(documents int) float64 {
-	n, all := float64(max(documents, 1)), float64(max(r.documents, documents))
-	if r.Scorer < BM25 {
+func (m *Matches) idf(documents int) float64 {
+	n, all := float64(max(documents, 1)), float64(max(m.documents, documents))
+	if m.Scorer < BM25 {
 		return math.Log(1 + (all-n+0.5)/(n+0.5))
 	}
 	return math.Logb(1 + (all+1)/n)
 }
 
-func (r *Result) termScore(frequency, idf float64, doc *Document) float64 {
-	switch r.Scorer {
-	case DisMax:
-		return frequency
-	case TFIDF, TFIDFDocNorm:
-		return frequency * idf
-	case BM25:
-		return idf * frequency / (frequency + k1*(0.5+0.5*r.averageLength))
+// constantIDF is idf for a clause without terms.
+func (m *Matches) constantIDF(kind matchKind) float64 {
+	if kind == noMatch || kind == numberMatch && m.Scorer < BM25 {
+		return 0
 	}
-	relativeLength := 1.0
-	if r.averageLength > 0 {
-		relativeLength = float64(doc.length) / r.averageLength
-	}
-	return idf * frequency * (k1 + 1) / (frequency + k1*(1-lengthBias+lengthBias*relativeLength))
+	return 1
 }
 
-// spread is the penalty for words that are far apart: the norm of the smallest distances between successive clauses.
-func (r *Result) spread(n *node, doc *Document) float64 {
-	if n.Kind != query.And && n.Kind != query.Or {
-		return 1
+func (m *Matches) termScore(weight, frequency, idf float64, length float32) float64 {
+	switch m.Scorer {
+	case DisMax:
+		return weight * frequency
+	case TFIDF, TFIDFDocNorm:
+		return weight * frequency * idf
+	case BM25:
+		return weight * idf * frequency / (frequency + k1*(0.5+0.5*m.averageLength))
 	}
-	defer func(start int) { r.positions = r.positions[:start] }(len(r.positions))
-	lists, squares := r.childPositions(n, doc), 0.0
-	for i := 1; i < len(lists); i++ {
-		least := int32(math.MaxInt32)
-		for a, b := lists[i-1], lists[i]; len(a) > 0 && len(b) > 0; a = a[1:] {
-			if a[0] > b[0] {
-				a, b = b, a
-			}
-			least = min(least, b[0]-a[0])
+	relativeLength := 1.0
+	if m.averageLength > 0 {
+		relativeLength = float64(length) / m.averageLength
+	}
+	return weight * idf * frequency * (k1 + 1) / (frequency + k1*(1-lengthBias+lengthBias*relativeLength))
+}
+
+// scoreLimit returns a score that no document from id to boundUntil exceeds.
+func (m *Matches) scoreLimit(id DocID) float64 {
+	if id <= m.boundUntil {
+		return m.limit
+	}
+	best := float64(m.x.bestScore)
+	switch m.limit, m.boundUntil = m.root.bound(id); m.Scorer {
+	case Hamming:
+		m.limit = 1
+	case DocScore:
+		m.limit = best
+	case BM25, BM25Std, BM25StdNorm, BM25StdTanh:
+		m.limit = m.scale(m.limit * best)
+	}
+	if m.rounds {
+		m.limit *= 1 + 1e-12
+	}
+	return m.limit
+}
+
+// termLimit is termScore for the best posting that some limits allow. For the TFIDF scorers it includes the document's
+// score and norm.
+func (m *Matches) termLimit(weight, idf float64, l limits) float64 {
+	switch {
+	case m.Scorer == TFIDF || m.Scorer == TFIDFDocNorm:
+		return weight * idf * float64(l.impact)
+	case l.frequency == math.MaxUint16:
+		return math.Inf(1)
+	}
+	return m.termScore(weight, float64(l.frequency), idf, float32(l.length))
+}
+
+func (c *constant) bound(DocID) (float64, DocID) {
+	if c.result.kind == noMatch {
+		return 0, noDoc
+	}
+	return c.m.termLimit(c.result.weight, c.m.constantIDF(c.result.kind), c.m.x.limits), noDoc
+}
+
+func (r *reader) bound(id DocID) (float64, DocID) {
+	i := r.term.findBlock(max(r.block-1, 0), id)
+	if i == len(r.term.blocks) {
+		return 0, noDoc
+	}
+	return r.m.termLimit(r.result.weight, r.idf, r.term.blocks[i].limits), r.term.blocks[i].last
+}
+
+func (a *intersection) bound(id DocID) (float64, DocID) {
+	return sumOfBounds(a.children, &a.result, id)
+}
+func (u *union) bound(id DocID) (float64, DocID) { return sumOfBounds(u.children, &u.result, id) }
+
+func sumOfBounds(children []iterator, result *match, id DocID) (sum float64, until DocID) {
+	if len(children) > 16 { // the limit would change so often that scoring is cheaper
+		return math.Inf(1), noDoc
+	}
+	until = noDoc
+	for _, child := range children {
+		limit, end := child.bound(id)
+		if until = min(until, end); result.kind == patternMatch {
+			sum = max(sum, limit)
+		} else {
+			sum += limit
 		}
-		squares += float64(least) * float64(least)
 	}
-	return max(math.Floor(math.Sqrt(squares)), 1)
+	return result.weight * sum, until
 }
 
 // hamming is 1/(1+d) for payloads of one length that differ in d bits, and otherwise 0.

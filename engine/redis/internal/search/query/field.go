@@ -114,7 +114,7 @@ func (p *parser) tag() *Node {
 	var prefix bool
 	switch c := p.byteAt(0); {
 	case c == '$' && p.dialect > 1:
-		n.Text, prefix = p.parameter(), p.take("*")
+		n.Text, prefix = text.Unescape(p.parameter()), p.take("*")
 	case c == '"', c == '\'' && p.dialect > 1 && p.closingQuote() >= 0:
 		n.Text, prefix = text.Unescape(p.quoted()), p.take("*")
 	default:

@@ -81,7 +81,7 @@ func (l *Language) Stem(word string) string {
 	if len(word) > maxStemmed || !utf8.ValidString(word) {
 		return word
 	}
-	return l.stem(word)
+	return l.cachedStem(word)
 }
 
 func snowball(stem func(*snowballstem.Env) bool) func(string) string {

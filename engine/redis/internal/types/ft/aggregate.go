@@ -26,7 +26,8 @@ type aggregation struct {
 	pipeline *aggregate.Pipeline
 	columns  []string // of the rows at the end of the pipeline so far
 	inputs   []input
-	width    int // of the rows that enter the pipeline
+	fields   []int // whose values the hits carry
+	width    int   // of the rows that enter the pipeline
 	loadAll  bool
 	grouped  bool
 	filtered bool
@@ -35,7 +36,7 @@ type aggregation struct {
 // input is a column whose value comes from a hit.
 type input struct {
 	column int
-	hit    func(*index.Result, index.Hit) expr.Value // nil: it is read from the key
+	hit    func(*index.Hit) expr.Value // nil: it is read from the key
 	at     locator
 }
 
@@ -64,9 +65,10 @@ func (g *aggregation) load(source, name string, exact bool) int {
 	field := def.Find(source)
 	switch {
 	case in.at.key:
-		in.hit = func(_ *index.Result, hit index.Hit) expr.Value { return expr.Str(hit.Key) }
+		in.hit = func(hit *index.Hit) expr.Value { return expr.Str(hit.Key) }
 	case field >= 0 && def.Fields[field].KeepsValue() && (!exact || in.at.numeric && !def.JSON):
-		in.hit = func(result *index.Result, hit index.Hit) expr.Value { return hit.Value(def, field, result.Now) }
+		at := len(g.plan.Distances) + len(g.fields)
+		in.hit, g.fields = func(hit *index.Hit) expr.Value { return hit.Values[at] }, append(g.fields, field)
 	}
 	return g.addInput(name, in)
 }
@@ -94,10 +96,10 @@ func (g *aggregation) resolve(name string, anyField bool) (int, error) {
 func (g *aggregation) build(steps []step, maxBytes int) error {
 	g.pipeline = aggregate.New(maxBytes)
 	for i, name := range g.plan.Distances {
-		g.addInput(name, input{hit: func(result *index.Result, hit index.Hit) expr.Value { return distanceValue(result, i, hit.Document) }})
+		g.addInput(name, input{hit: func(hit *index.Hit) expr.Value { return hit.Values[i] }})
 	}
 	if g.scored {
-		g.addInput(scoreProperty, input{hit: func(_ *index.Result, hit index.Hit) expr.Value { return expr.Num(hit.Score) }})
+		g.addInput(scoreProperty, input{hit: func(hit *index.Hit) expr.Value { return expr.Num(hit.Score) }})
 	}
 	for i := range steps {
 		if i+1 < len(steps) && steps[i].name == "LIMIT" && steps[i+1].name == "SORTBY" { // the two are one step in Redis
@@ -268,35 +270,51 @@ func (r *request) aggregate(g *aggregation) (t table, err error) {
 // produceRows evaluates the query on this shard, and emits a row for each hit until emit fails.
 func (r *request) produceRows(g *aggregation, emit func(key string, row aggregate.Row) error) (o outcome, err error) {
 	l := &loader{request: r, entry: g.entry, query: &g.queryArguments}
-	if l.result, o, err = r.evaluate(g.entry, &g.queryArguments); err != nil {
+	if l.run, o, err = r.evaluate(g.entry, &g.queryArguments, g.fields); err != nil {
 		return o, err
 	}
-	hits := l.result.Hits
-	if g.plan.Neighbors() < 0 {
-		r.outside(func() { slices.SortFunc(hits, func(a, b index.Hit) int { return cmp.Compare(a.Seq(), b.Seq()) }) })
-	}
-	readsKeys := g.loadAll || slices.ContainsFunc(g.inputs, func(in input) bool { return in.hit == nil })
-	for i, hit := range hits {
-		if i%256 == 255 && g.overdue() {
+	defer l.run.Close()
+	const batch = 256
+	for more := true; more; {
+		var hits []index.Hit
+		r.outside(func() { hits, err = l.run.Next(batch) })
+		if err := o.note(l.run, err); err != nil {
+			return o, err
+		}
+		o.Total += len(hits)
+		if err = g.emitRows(l, hits, emit); errors.Is(err, aggregate.ErrDone) {
+			var rest int
+			r.outside(func() { rest, err = l.run.Count() })
+			o.Total += rest
+			return o, o.note(l.run, err)
+		}
+		if more = err == nil && len(hits) == batch && !o.TimedOut; more && g.overdue() {
 			return o, errTimeout
 		}
+	}
+	return o, err
+}
+
+func (g *aggregation) emitRows(l *loader, hits []index.Hit, emit func(key string, row aggregate.Row) error) (err error) {
+	readsKeys := g.loadAll || slices.ContainsFunc(g.inputs, func(in input) bool { return in.hit == nil })
+	for i := range hits {
 		row, found := aggregate.Row{Values: make([]expr.Value, g.width)}, true
 		for _, in := range g.inputs {
 			if in.hit != nil {
-				row.Values[in.column] = in.hit(l.result, hit)
+				row.Values[in.column] = in.hit(&hits[i])
 			}
 		}
 		if readsKeys {
-			found, err = l.read(hit.Document, false, func(src *source) error { return g.readInputs(src, &row) })
+			found, err = l.read(&hits[i], false, func(src *source) error { return g.readInputs(src, &row) })
 		}
 		if err == nil && found {
-			err = emit(hit.Key, row)
+			err = emit(hits[i].Key, row)
 		}
 		if err != nil {
-			return o, err
+			return err
 		}
 	}
-	return o, nil
+	return nil
 }
 
 func (g *aggregation) readInputs(src *source, row *aggregate.Row) error {

@@ -21,9 +21,13 @@ func cmdTAGVALS(r *request) error {
 			if err := r.awaitScan(e, time.Now().Add(graceTime)); err != nil {
 				return nil, err
 			}
-			visible := index.Request{Now: r.Tx.Now(), Visible: r.visibility()}
-			r.outside(func() { tags = e.index.Tags(field, visible) })
-			return tags, nil
+			var terms []index.Term
+			visible := index.Request{Now: r.Tx.Now(), Visible: r.visibility(), Reserve: r.Reserve}
+			r.outside(func() { terms, err = e.index.Terms(field, "", nil, visible) })
+			for _, t := range terms {
+				tags = append(tags, t.Text)
+			}
+			return tags, err
 		})
 		if err != nil {
 			return err

@@ -309,12 +309,10 @@ func (r *request) dropEntry(e *entry, deletes bool) error {
 
 // keysOf returns the keys that FT.DROPINDEX DD deletes, including those that a scan has not reached yet.
 func (r *request) keysOf(e *entry) (keys []string, err error) {
-	for _, doc := range e.index.Documents() {
-		keys = append(keys, doc.Key)
-	}
+	keys = e.index.Keys()
 	if e.scan.running() {
 		r.Tx.Each(0, func(it core.Item) bool {
-			if e.def.Covers(it.Name()) && e.accepts(it) && e.index.Find(it.Name()) == nil {
+			if e.def.Covers(it.Name()) && e.accepts(it) && !e.index.Has(it.Name()) {
 				src := openSource(r.Tx, r.Server.Limits, r.Server.Store.Key(it.Name()), it)
 				if in, _ := e.extract(src); in != nil {
 					keys = append(keys, in.Key)

@@ -81,8 +81,8 @@ func (s *state) Flushed(db int, slots *core.Slots) {
 		return
 	}
 	for _, e := range s.catalog.Load().list {
-		for _, doc := range e.index.Documents() {
-			if key := []byte(doc.Key); slots.Has(core.Slot(key)) {
+		for _, name := range e.index.Keys() {
+			if key := []byte(name); slots.Has(core.Slot(key)) {
 				e.index.Remove(key)
 			}
 		}
@@ -102,7 +102,7 @@ func (s *state) reset() {
 		for name, old := range c.entries {
 			e, err := s.newEntry(old.schema, rebuildScan)
 			if err != nil {
-				panic(err) // the definition is valid, and the arena for vectors exists already
+				panic(err) // the definition is valid, and the arena exists already
 			}
 			e.usage, c.entries[name] = old.usage, e
 		}

@@ -57,7 +57,7 @@ func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Mi
 
 // replyProfile writes the results, and then what this node's part of the query has cost.
 func (r *request) replyProfile(q *queryArguments, o outcome, limited bool, results func()) error {
-	total, root := time.Since(q.start), q.plan.Steps()
+	total, root := time.Since(q.start), q.run.Steps()
 	if !limited && termBytes(root) > r.Server.MaxReply {
 		return command.ErrReplyTooLong
 	}

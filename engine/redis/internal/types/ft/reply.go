@@ -8,6 +8,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/aggregate"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/expr"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/search/index"
 )
 
 // replyResults writes the frame of a query's reply around n results. In RESP2 each takes width elements. In RESP3, the
@@ -77,7 +78,7 @@ func (r *request) replyMatches(s *search, found matches, extra int) {
 		r.BulkString(m.Key)
 		if s.scored {
 			r.label("score")
-			r.Double(m.Score)
+			r.replyScore(m)
 		}
 		if s.payloads {
 			if r.label("payload"); m.Payload != nil {
@@ -100,6 +101,29 @@ func (r *request) replyMatches(s *search, found matches, extra int) {
 		}
 		r.endResult()
 	})
+}
+
+func (r *request) replyScore(m *match) {
+	if m.Explanation == nil {
+		r.Double(m.Score)
+		return
+	}
+	r.Array(2)
+	r.Double(m.Score)
+	r.replyExplanation(m.Explanation)
+}
+
+func (r *request) replyExplanation(e *index.Explanation) {
+	if len(e.Parts) == 0 {
+		r.Status(e.Text)
+		return
+	}
+	r.Array(2)
+	r.Status(e.Text)
+	r.Array(len(e.Parts))
+	for i := range e.Parts {
+		r.replyExplanation(&e.Parts[i])
+	}
 }
 
 func (r *request) replySortKey(v expr.Value) {

@@ -63,19 +63,21 @@ func (r *request) visibility() func(key string) bool {
 
 // queryArguments are those that FT.SEARCH and FT.AGGREGATE share.
 type queryArguments struct {
-	words   [][]byte // after the index
-	text    string
-	params  map[string]string
-	options index.Options
-	scorer  index.Scorer
-	scored  bool // the reply has the scores
-	payload []byte
-	timeout time.Duration
-	filters []*query.Node // FILTER and GEOFILTER of FT.SEARCH
+	words     [][]byte // after the index
+	text      string
+	params    map[string]string
+	options   index.Options
+	scorer    index.Scorer
+	scored    bool // the reply has the scores
+	explained bool // and how they were computed
+	payload   []byte
+	timeout   time.Duration
+	filters   []*query.Node // FILTER and GEOFILTER of FT.SEARCH
 
 	start, deadline time.Time
 	parsing         time.Duration
 	plan            *index.Plan
+	run             *index.Matches // on this node, once it has started
 }
 
 // beginQuery reads the query's text, and sets the defaults of its options.
@@ -120,7 +122,7 @@ func (q *queryArguments) parseOption(a *arguments, option string) {
 	case "FORMAT":
 		a.choice("STRING")
 	case "WITHCOUNT", "WITHOUTCOUNT", "ALLSHARDS", "CONSISTENT": // the count is always exact, and from all shards
-	case "SOMESHARDS", "EXPLAINSCORE", "EXPANDER":
+	case "SOMESHARDS", "EXPANDER":
 		a.fail(unsupported(option))
 	default:
 		a.fail(errArgument(option))
@@ -203,8 +205,8 @@ func (r *request) checkTimeout(o outcome) error {
 	return nil
 }
 
-// evaluate runs a compiled query on this node's keys.
-func (r *request) evaluate(e *entry, q *queryArguments) (result *index.Result, o outcome, err error) {
+// evaluate starts a compiled query on this node's keys. Its hits carry the values of some fields. The caller closes it.
+func (r *request) evaluate(e *entry, q *queryArguments, columns []int) (run *index.Matches, o outcome, err error) {
 	if err := r.awaitScan(e, q.deadline); err != nil {
 		return nil, o, err
 	}
@@ -217,26 +219,18 @@ func (r *request) evaluate(e *entry, q *queryArguments) (result *index.Result, o
 	e.touch()
 	e.usage.queries.Add(1)
 	e.usage.dialects.Or(1 << q.options.Dialect)
-	run := index.Request{Now: r.Tx.Now(), Deadline: q.deadline, Visible: r.visibility(), Scorer: q.scorer, Payload: q.payload}
-	if !q.scored && !q.plan.HasText() && q.scorer != index.Hamming {
-		run.Scorer = index.DocScore // there are no words to rank by
+	q.run = e.index.Match(q.plan, index.Request{Now: r.Tx.Now(), Deadline: q.deadline, Visible: r.visibility(), Reserve: r.Reserve,
+		Columns: columns, Scored: q.scored, Explain: q.explained, Profile: r.Cmd.Name == "ft.profile", Scorer: q.scorer, Payload: q.payload})
+	return q.run, outcome{Indexing: e.scan.running()}, nil
+}
+
+// note records how a call of a run has ended, and returns its error unless that is a timeout.
+func (o *outcome) note(run *index.Matches, err error) error {
+	if o.Truncated = run.Truncated; errors.Is(err, index.ErrTimeout) {
+		o.TimedOut = true
+		return nil
 	}
-	o.Indexing = e.scan.running()
-	r.outside(func() { result, err = e.index.Search(q.plan, run) })
-	if err != nil {
-		return nil, o, err
-	}
-	if run.Scorer == index.BM25StdNorm {
-		best := math.SmallestNonzeroFloat64
-		for _, hit := range result.Hits {
-			best = max(best, hit.Score)
-		}
-		for i := range result.Hits {
-			result.Hits[i].Score /= best
-		}
-	}
-	o.Total, o.TimedOut, o.Truncated = len(result.Hits), result.TimedOut, result.Truncated
-	return result, o, nil
+	return err
 }
 
 var errTooLarge = errors.New("the result is too large")
@@ -244,16 +238,16 @@ var errTooLarge = errors.New("the result is too large")
 // loader reads the keys of a query's hits.
 type loader struct {
 	*request
-	entry  *entry
-	query  *queryArguments
-	result *index.Result
-	count  int
+	entry *entry
+	query *queryArguments
+	run   *index.Matches
+	count int
 }
 
 // read locks the key of a hit and calls f, unless the key is gone or no longer matches. use counts it as an access for
 // eviction.
-func (l *loader) read(doc *index.Document, use bool, f func(*source) error) (found bool, err error) {
-	k, tx := l.Server.Store.Key([]byte(doc.Key)), l.Tx
+func (l *loader) read(hit *index.Hit, use bool, f func(*source) error) (found bool, err error) {
+	k, tx := l.Server.Store.Key([]byte(hit.Key)), l.Tx
 	if l.count++; l.count%64 == 0 {
 		tx.Outside(func() {}) // lets in a command that waits for exclusive access
 	}
@@ -275,8 +269,13 @@ func (l *loader) read(doc *index.Document, use bool, f func(*source) error) (fou
 		find = tx.Read
 	}
 	it := find(0, k)
-	if !l.entry.accepts(it) || !l.result.StillMatches(doc) {
+	if !l.entry.accepts(it) {
 		return false, nil
+	}
+	if matches, err := l.run.StillMatches(hit); errors.Is(err, index.ErrTimeout) {
+		return false, errTimeout
+	} else if !matches {
+		return false, err
 	}
 	src := openSource(tx, l.Server.Limits, k, it)
 	defer src.close()

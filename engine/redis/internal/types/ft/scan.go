@@ -4,6 +4,7 @@ package ft
 
 import (
 	"bytes"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -33,10 +34,13 @@ type scan struct {
 	slot     int
 	cursor   uint64
 	keysDone bool
+	listed   bool     // keys has all that remain
+	keys     []string // see listKeys
 }
 
 const (
-	scanBatch = 8 // keys for one stay in the store; each may take a millisecond in a graph
+	scanBatch = 8   // keys for one stay in the store; each may take a millisecond in a graph
+	skipBatch = 512 // keys that the index does not cover, for one stay
 
 	// graceTime is for how long after FT.CREATE queries wait for the scan, so that a small index is never seen in part.
 	graceTime = 250 * time.Millisecond
@@ -95,14 +99,62 @@ func (s *state) scanSome(tx *core.Tx, e *entry) {
 	}
 	tx.SeeDue() // a replica keeps expired keys and fields, and its primary may still extend them
 	defer tx.Tick()
-	for _, k := range s.nextKeys(tx, e) {
+	var keys []core.Key
+	for i := 0; i < skipBatch/scanBatch && len(keys) < scanBatch/2 && !sc.keysDone; i++ {
+		keys = append(keys, s.nextKeys(tx, e)...)
+	}
+	for _, k := range keys {
 		s.indexKey(tx, e, k)
+	}
+}
+
+// listKeys ends a load with one pass over the keys, so that an index which covers few of them is ready as soon as those
+// are indexed. For an index that covers more, the other keys add little to its scan. The store is held exclusively.
+func (s *state) listKeys(tx *core.Tx) {
+	const share = 32 // of the keys that are listed at most
+	entries := slices.DeleteFunc(slices.Clone(s.catalog.Load().list), func(e *entry) bool { return !e.scan.running() })
+	if len(entries) == 0 {
+		return
+	}
+	c, most := s.catalog.Load(), s.server.Store.Len(0)/share/len(entries)+1024
+	lists := map[*entry][]string{}
+	defer tx.SetAccess(tx.SetAccess(core.Headers))
+	tx.SeeDue()
+	defer tx.Tick()
+	tx.Each(0, func(it core.Item) bool {
+		if !c.covers(it.Name()) {
+			return true
+		}
+		entries = slices.DeleteFunc(entries, func(e *entry) bool {
+			if !e.def.Covers(it.Name()) || !e.accepts(it) {
+				return false
+			}
+			lists[e] = append(lists[e], string(it.Name()))
+			return len(lists[e]) > most
+		})
+		return len(entries) > 0
+	})
+	for _, e := range entries {
+		e.scan.listed, e.scan.keys = true, lists[e]
+		e.scan.total.Store(int64(len(lists[e])))
 	}
 }
 
 // nextKeys advances the scan, and returns the keys that it has to index. It reads no values from disk.
 func (s *state) nextKeys(tx *core.Tx, e *entry) (keys []core.Key) {
 	sc, store := e.scan, s.server.Store
+	if sc.listed {
+		for ; len(sc.keys) > 0 && len(keys) < scanBatch; sc.keys = sc.keys[1:] {
+			if name := []byte(sc.keys[0]); !e.index.IsCurrent(name) {
+				keys = append(keys, store.Key(name))
+			}
+			sc.visited.Add(1)
+		}
+		if sc.keysDone = len(sc.keys) == 0; sc.keysDone {
+			sc.keys = nil
+		}
+		return keys
+	}
 	defer tx.SetAccess(tx.SetAccess(core.Headers))
 	visit := func(it core.Item) {
 		sc.visited.Add(1)

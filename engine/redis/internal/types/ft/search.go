@@ -72,6 +72,9 @@ func (r *request) parseSearch(e *entry, words [][]byte) (*search, error) {
 	if most := capped(r.maxResults); most >= 0 && max(s.offset, s.count) > most {
 		return nil, fmt.Errorf("LIMIT exceeds maximum of %d", most)
 	}
+	if s.explained && !s.scored {
+		return nil, errors.New("EXPLAINSCORE must be accompanied with WITHSCORES")
+	}
 	if s.marks.active() && (slices.Contains(e.def.Options, "NOOFFSETS") || slices.Contains(e.def.Options, "NOHL")) {
 		return nil, errors.New("an index with NOOFFSETS or NOHL does not highlight or summarize")
 	}
@@ -87,6 +90,8 @@ func (s *search) parseOption(a *arguments, option string) {
 		s.noContent = true
 	case "WITHSCORES":
 		s.scored = true
+	case "EXPLAINSCORE":
+		s.explained = true
 	case "WITHPAYLOADS":
 		s.payloads = true
 	case "WITHSORTKEYS":
@@ -161,13 +166,15 @@ type match struct {
 	Names    []string
 	Values   []expr.Value
 
-	doc *index.Document
+	Explanation *index.Explanation
 }
 
 // matches is the answer of one shard, or of all.
 type matches struct {
 	Outcome outcome
 	List    []match
+
+	bytes int // of the content in List
 }
 
 // compare orders the results: by SORTBY, or else by distance for KNN, or else by score.
@@ -181,7 +188,9 @@ func (s *search) compare(a, b match) int {
 	default:
 		order = cmp.Compare(b.Score, a.Score)
 	}
-	if order == 0 {
+	if order == 0 && s.descending {
+		order = cmp.Compare(b.Seq, a.Seq)
+	} else if order == 0 {
 		order = cmp.Compare(a.Seq, b.Seq)
 	}
 	if order == 0 {
@@ -199,6 +208,9 @@ func cmdSEARCH(r *request) error {
 		}
 		found, err := r.search(e, s)
 		if err != nil {
+			return err
+		}
+		if err := r.ReserveReply(int64(found.bytes)); err != nil {
 			return err
 		}
 		if r.Internal {
@@ -237,6 +249,7 @@ func (s *search) merge(parts []matches) (all matches) {
 	seen := map[string]bool{} // a key that is migrating can be on two shards
 	for _, part := range parts {
 		all.Outcome.add(part.Outcome)
+		all.bytes += part.bytes
 		for _, m := range part.List {
 			if seen[m.Key] {
 				all.Outcome.Total--
@@ -258,102 +271,139 @@ func (s *search) merge(parts []matches) (all matches) {
 }
 
 // spareMatches are ranked beyond the page, to replace keys that go away before they are read.
-const spareMatches = 16
+const spareMatches = 4
+
+// matchBytes is the memory of a match without its content.
+const matchBytes = 160
 
 // searchShard returns this shard's results from one rank up to another.
 func (r *request) searchShard(e *entry, s *search, from, to int) (found matches, err error) {
+	var columns []int
+	if s.sortField >= 0 && e.def.Fields[s.sortField].KeepsValue() {
+		columns = []int{s.sortField}
+	}
 	l := &loader{request: r, entry: e, query: &s.queryArguments}
-	if l.result, found.Outcome, err = r.evaluate(e, &s.queryArguments); err != nil || from == to {
+	if l.run, found.Outcome, err = r.evaluate(e, &s.queryArguments, columns); err != nil {
 		return found, err
 	}
-	ranked, err := s.rank(l, to+spareMatches, &found.Outcome)
-	if err != nil {
+	defer l.run.Close()
+	wanted := 0
+	if from < to {
+		wanted = to + spareMatches
+	}
+	hits, total, err := s.rank(l, wanted)
+	if err := found.Outcome.note(l.run, err); err != nil {
 		return found, err
 	}
-	if found.Outcome.TimedOut && s.marks.active() { // the results so far get as much time again
+	if found.Outcome.Total = total; found.Outcome.TimedOut { // the results so far get as much time again
 		s.deadline = time.Now().Add(s.timeout)
+		l.run.Deadline = s.deadline
 	}
-	size := 0
-	for _, m := range ranked[min(from, len(ranked)):] {
-		if len(found.List) == to-from {
+	hits = hits[min(from, len(hits)):]
+	found.List = make([]match, 0, min(to-from, len(hits)))
+	for i := 0; i < len(hits) && len(found.List) < to-from; i++ {
+		if err := s.addMatch(l, &hits[i], &found); errors.Is(err, errTimeout) {
+			found.Outcome.TimedOut = true
 			break
+		} else if err != nil {
+			return found, err
 		}
-		exists := true
-		if !s.noContent {
-			if exists, err = l.read(m.doc, true, func(src *source) error { return s.load(l, src, &m, &size) }); err != nil {
-				return found, err
-			}
-		}
-		if !exists {
-			found.Outcome.Total--
-			continue
-		}
-		if s.marks.active() {
-			if r.outside(func() { err = s.mark(l, &m, &size) }); errors.Is(err, errTimeout) {
-				found.Outcome.TimedOut = true
-				break
-			} else if err != nil {
-				return found, err
-			}
-		}
-		found.List = append(found.List, m)
 	}
 	return found, nil
 }
 
-// rank returns the best n hits in order, without their content.
-func (s *search) rank(l *loader, n int, o *outcome) (ranked []match, err error) {
-	def, top := l.entry.def, index.NewTop(n, s.compare)
-	readsKeys := s.sortField >= 0 && !def.Fields[s.sortField].KeepsValue()
-	work := func() {
-		for i, hit := range l.result.Hits {
-			if i%1024 == 1023 && readsKeys && s.overdue() {
-				o.TimedOut = true
-				break
-			}
-			m := match{Key: hit.Key, Score: hit.Score, Seq: hit.Seq(), Payload: hit.Payload(), doc: hit.Document}
-			if s.plan.Neighbors() >= 0 {
-				m.Distance, _ = l.result.Distance(0, hit.Document)
-			}
-			switch {
-			case s.sortDistance >= 0:
-				m.SortKey = distanceValue(l.result, s.sortDistance, hit.Document)
-			case readsKeys:
-				if m.SortKey, err = l.readValue(hit.Document, l.entry.fields[s.sortField]); err != nil {
-					return
-				}
-			case s.sortField >= 0:
-				m.SortKey = hit.Value(def, s.sortField, l.result.Now)
-			}
-			top.Add(m)
+// addMatch reads the content of a hit and appends it to the results, unless its key has gone meanwhile.
+func (s *search) addMatch(l *loader, hit *index.Hit, found *matches) (err error) {
+	m := match{Key: hit.Key, Score: hit.Score, Seq: uint64(hit.ID), Payload: hit.Payload, Explanation: hit.Explanation}
+	if s.plan.Neighbors() >= 0 {
+		m.Distance = float32(hit.Values[0].Num)
+	}
+	if s.sortBy != "" {
+		m.SortKey = hit.Values[s.order().Value]
+	}
+	before := found.bytes
+	if found.bytes += len(m.Key) + m.Explanation.Bytes(); !s.noContent {
+		exists, err := l.read(hit, true, func(src *source) error { return s.load(l, src, hit, &m, &found.bytes) })
+		if !exists && err == nil {
+			found.Outcome.Total--
 		}
-		ranked = top.Sorted()
+		if !exists || err != nil {
+			return err
+		}
 	}
-	if readsKeys || len(l.result.Hits) < 1024 {
-		work()
-	} else {
-		l.outside(work)
+	if s.marks.active() {
+		if l.outside(func() { err = s.mark(l, &m, &found.bytes) }); err != nil {
+			return err
+		}
 	}
-	return ranked, err
+	found.List = append(found.List, m)
+	return l.Reserve(int64(matchBytes + max(found.bytes-before, 0)))
 }
 
-func (l *loader) readValue(doc *index.Document, at locator) (v expr.Value, err error) {
-	_, err = l.read(doc, false, func(src *source) error {
-		v = src.value(at)
+// order ranks by SORTBY, or else by distance for KNN, or else by score. A field's value follows the distances.
+func (s *search) order() index.Order {
+	switch {
+	case s.sortDistance >= 0:
+		return index.Order{Value: s.sortDistance, Descending: s.descending}
+	case s.sortField >= 0:
+		return index.Order{Value: len(s.plan.Distances), Descending: s.descending}
+	case s.plan.Neighbors() >= 0:
+		return index.Order{Value: 0}
+	}
+	return index.Order{Value: index.ByScore}
+}
+
+// rank returns the best n hits in order, and the number of all.
+func (s *search) rank(l *loader, n int) (hits []index.Hit, total int, err error) {
+	if n > 0 && s.sortField >= 0 && len(l.run.Columns) == 0 {
+		return s.rankByContent(l, n)
+	}
+	l.outside(func() { hits, total, err = l.run.Top(n, s.order()) })
+	return hits, total, err
+}
+
+// rankByContent is rank for a field without a column, whose value has to be read from each key.
+func (s *search) rankByContent(l *loader, n int) (hits []index.Hit, total int, err error) {
+	const batch = 256
+	best := index.NewRanking(n, s.descending)
+	for more := true; more; more = len(hits) == batch && err == nil {
+		l.outside(func() { hits, err = l.run.Next(batch) })
+		for i := range hits {
+			if err := s.offerContent(l, &hits[i], best); errors.Is(err, errTimeout) {
+				return best.Sorted(), total + i, index.ErrTimeout
+			} else if err != nil {
+				return nil, 0, err
+			}
+		}
+		if total += len(hits); err == nil && len(hits) == batch && s.overdue() {
+			err = index.ErrTimeout
+		}
+	}
+	return best.Sorted(), total, err
+}
+
+func (s *search) offerContent(l *loader, hit *index.Hit, best *index.Ranking) error {
+	var key expr.Value
+	if _, err := l.read(hit, false, func(src *source) error {
+		key = src.value(l.entry.fields[s.sortField])
 		return nil
-	})
-	return v, err
-}
-
-func distanceValue(result *index.Result, i int, doc *index.Document) expr.Value {
-	if d, ok := result.Distance(i, doc); ok {
-		return expr.Num(float64(d))
+	}); err != nil {
+		return err
 	}
-	return expr.Value{}
+	place := best.Offer(key, hit.ID)
+	if place == nil {
+		return nil
+	}
+	values, isNew := place.Values[:0], place.ID == 0
+	*place = *hit
+	if place.Values = append(append(values, hit.Values...), key); isNew {
+		return l.Reserve(int64(matchBytes + key.Bytes()))
+	}
+	return nil
 }
 
 // load copies the content of a result, and adds its length to size.
-func (s *search) load(l *loader, src *source, m *match, size *int) error {
+func (s *search) load(l *loader, src *source, hit *index.Hit, m *match, size *int) error {
 	add := func(name string, v expr.Value) {
 		if v.Kind != expr.Absent {
 			m.Names, m.Values = append(m.Names, name), append(m.Values, v)
@@ -366,7 +416,7 @@ func (s *search) load(l *loader, src *source, m *match, size *int) error {
 			return command.ErrReplyTooLong
 		}
 		if o.distance >= 0 {
-			add(o.name, distanceValue(l.result, o.distance, m.doc))
+			add(o.name, hit.Values[o.distance])
 			continue
 		}
 		v, err := src.content(o.locator, allMatches, l.Server.MaxReply)
@@ -382,7 +432,7 @@ func (s *search) load(l *loader, src *source, m *match, size *int) error {
 		return command.ErrReplyTooLong
 	}
 	for i, name := range s.plan.Distances {
-		add(name, distanceValue(l.result, i, m.doc))
+		add(name, hit.Values[i])
 	}
 	if s.sortField >= 0 {
 		v, err := src.content(l.entry.fields[s.sortField], allMatches, l.Server.MaxReply)

@@ -140,6 +140,7 @@ func (s *state) install(tx *core.Tx, list []*saved) {
 			}
 		}
 	})
+	s.listKeys(tx)
 }
 
 func joinPieces(pieces []string) []byte {

@@ -13,6 +13,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/jsonpath"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/expr"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/index"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/search/text"
 	jsontype "github.com/cachesrv/cachesrv/engine/redis/internal/types/json"
 	"github.com/cachesrv/cachesrv/engine/redis/value"
 )
@@ -59,8 +60,11 @@ func locateIdentifier(def *index.Definition, identifier string) (locator, error)
 	if !def.JSON {
 		return locator{field: []byte(identifier)}, nil
 	}
-	l := locator{path: new(jsonpath.Path)}
-	if err := l.path.Parse([]byte(identifier)); err != nil {
+	l, path := locator{path: new(jsonpath.Path)}, identifier
+	if len(path) > 1 && path[0] == '$' && text.IsWordByte(path[1]) { // in search, unlike in JSON.GET, the first dot is optional
+		path = "$." + path[1:]
+	}
+	if err := l.path.Parse([]byte(path)); err != nil {
 		return locator{}, fmt.Errorf("invalid JSONPath `%.64s`: %w", identifier, err)
 	}
 	return l, nil
