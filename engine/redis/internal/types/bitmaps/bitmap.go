@@ -25,7 +25,7 @@ func commands() []*command.Row {
 		{Name: "getbit", Arity: 3, Flags: command.ReadOnly | command.Fast, Cats: command.CatBitmap, Keys: command.OneKey(command.RO | command.Reads), Run: cmdGETBIT,
 			Group: "bitmap", Since: "2.2.0", Syntax: "key:key0 offset:int", Cost: "O(1)", Sum: "Reads a bit of a value."},
 		{Name: "setbit", Arity: 4, Flags: command.Write | command.DenyOOM | command.Brief, Cats: command.CatBitmap, Keys: command.OneKey(command.RW | command.Reads | command.Updates), Run: cmdSETBIT, Grows: setbitGrowth,
-			Group: "bitmap", Since: "2.2.0", Syntax: "key:key0 offset:int value:int", Cost: "O(1) unless the value grows, then O(N), N being its length",
+			Group: "bitmap", Since: "2.2.0", Syntax: "key:key0 offset:int value:int", Cost: "O(1) amortised, for values that grow in small steps",
 			Sum: "Sets or clears a bit, zero-padding the value if needed, and returns the previous bit."},
 		bitopRow(), bitfieldRow(), bitfieldRORow(),
 	}

@@ -13,7 +13,7 @@ func Family() command.Family {
 		Commands: commands(),
 		Types: []*command.Type{{
 			ID: core.String, Name: "string", Number: 0, Stored: rdb.String,
-			Save: save, Digest: digest,
+			Save: save, Digest: digest, Pieces: pieces,
 		}},
 	}
 }
