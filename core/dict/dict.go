@@ -140,7 +140,12 @@ func (d *Dict) replan(from, r arena.Ref, old, expireAt int64) bool {
 // Update gives an entry another value and expiry. The entry is valid afterwards, and value may alias its old value.
 func (d *Dict) Update(e *Entry, value []byte, expireAt int64) bool {
 	old := e.ExpireAt()
-	if n := d.entryBytes(len(e.name), len(value), expireAt != 0); old == expireAt && arena.SizeOf(n) == arena.SizeOf(len(e.b)) {
+	if e.retimable(value) {
+		return old == expireAt || d.retime(e, expireAt)
+	}
+	n, lead := d.entryBytes(len(e.name), len(value), expireAt != 0), leadOf(e.ref, len(e.b))
+	sameLead := (len(value) >= largeEntry) == (len(e.value) >= largeEntry)
+	if old == expireAt && sameLead && arena.SizeOf(lead+n) == arena.SizeOf(lead+len(e.b)) {
 		d.rewrite(e, value, n)
 		return true
 	}
@@ -165,9 +170,9 @@ func (d *Dict) rewrite(e *Entry, value []byte, n int) {
 	if d.kind == Set {
 		return
 	}
-	old := len(e.b)
+	old, lead := len(e.b), leadOf(e.ref, len(e.b))
 	if n > old {
-		d.a.Resized(e.ref, old, n)
+		d.a.Resized(e.ref-arena.Ref(lead), lead+old, lead+n)
 	}
 	at := old - len(e.value) - lengthBytes(len(e.value))
 	e.b = d.a.Bytes(e.ref, n)
@@ -178,7 +183,7 @@ func (d *Dict) rewrite(e *Entry, value []byte, n int) {
 		binary.LittleEndian.PutUint32(b[1:], uint32(len(value)))
 	}
 	if n < old {
-		d.a.Resized(e.ref, old, n)
+		d.a.Resized(e.ref-arena.Ref(lead), lead+old, lead+n)
 	}
 	e.value = moved[:len(value):len(value)]
 }

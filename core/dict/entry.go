@@ -129,10 +129,15 @@ func (d *Dict) named(r arena.Ref, due bool, name []byte) bool {
 // write makes a block; 0: the arena is full. name and value may alias the arena.
 func (d *Dict) write(name, value []byte, expireAt int64) arena.Ref {
 	n := d.entryBytes(len(name), len(value), expireAt != 0)
-	r := d.a.Alloc(n, arena.Movable)
+	lead := 0
+	if len(value) >= largeEntry && expireAt == 0 {
+		lead = dueBytes
+	}
+	r := d.a.Alloc(lead+n, arena.Movable)
 	if r == 0 {
 		return 0
 	}
+	r += arena.Ref(lead)
 	b := d.a.Bytes(r, n)
 	if expireAt != 0 {
 		binary.LittleEndian.PutUint64(b, math.Float64bits(float64(expireAt)))
@@ -142,13 +147,14 @@ func (d *Dict) write(name, value []byte, expireAt int64) arena.Ref {
 	if d.kind == Map {
 		putText(b, value)
 	}
-	d.entries += int64(arena.SizeOf(n))
+	d.entries += int64(arena.SizeOf(lead + n))
 	return r
 }
 
 func (d *Dict) free(r arena.Ref, n int) {
-	d.entries -= int64(arena.SizeOf(n))
-	d.a.Free(r, n)
+	lead := leadOf(r, n)
+	d.entries -= int64(arena.SizeOf(lead + n))
+	d.a.Free(r-arena.Ref(lead), lead+n)
 }
 
 // dues is the tree of expiries at work.
