@@ -2,7 +2,11 @@
 
 package jsondoc
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/cachesrv/cachesrv/core/arena"
+)
 
 // Replace replaces the value at a location.
 func (d *Doc) Replace(loc Location, v Value) error {
@@ -16,8 +20,30 @@ func (d *Doc) Replace(loc Location, v Value) error {
 // AppendString appends to the string at a location.
 func (d *Doc) AppendString(loc Location, suffix []byte) error {
 	s := d.locate(loc)
+	if s.value[0] == tagBlob && d.extendBlob(refOf(s.value), suffix) {
+		return nil
+	}
 	d.container = appendString(d.container[:0], Value{s.value, d.heap}.Str(), suffix)
 	return d.replace(&s, d.container)
+}
+
+// extendBlob appends to a string in its block, if that has room or free pages behind it.
+func (d *Doc) extendBlob(r arena.Ref, suffix []byte) bool {
+	const ownSpan = 32 << 10 // longer blocks can be extended
+	old := len(blobAt(d.arena, r))
+	n := old + len(suffix)
+	growth := arena.SizeOf(n) - arena.SizeOf(old)
+	if growth > 0 && (old <= ownSpan || !d.arena.Extend(r, n)) {
+		return false
+	}
+	d.arena.Resized(r, old, n)
+	d.bytes += int64(growth)
+	blob := d.arena.Bytes(r, n)
+	if copy(blob[old:], suffix); needsEscaping(suffix) {
+		blob[0] = tagEscaped
+	}
+	le.PutUint32(blob[1:], uint32(n-headerBytes))
+	return true
 }
 
 // Insert inserts the elements of an array into the array at a location, before an index from 0 to its length.

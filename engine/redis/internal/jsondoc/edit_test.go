@@ -359,3 +359,18 @@ func TestMerge(t *testing.T) {
 		}
 	}
 }
+
+func TestLongStringsGrowInPlace(t *testing.T) {
+	h, text := newHeap(t), strings.Repeat("s", 100_000)
+	d := create(t, h, `"`+text+`"`)
+	at := &d.Top().Str()[0]
+	for i := range 100 {
+		suffix := strings.Repeat("+", 5*i) + "\n"[:i/99]
+		if text += suffix; d.AppendString(nil, []byte(suffix)) != nil || &d.Top().Str()[0] != at {
+			t.Fatalf("append %d has failed or moved the string", i)
+		}
+	}
+	if textOf(d.Top()) != strconv.Quote(text) || d.Bytes() != h.a.Used() {
+		t.Errorf("the string is wrong, or counts %d bytes of %d", d.Bytes(), h.a.Used())
+	}
+}
