@@ -30,17 +30,17 @@ func (u *Union) Merge(b []byte) error {
 	return nil
 }
 
+// mergeDense handles eight registers at once, as the bytes of a word.
 func (u *Union) mergeDense(packed []byte) {
+	const tops = 0x8080808080808080
 	for i := 0; i < Registers; i += 8 {
-		w, to := eight(packed, i*6/8), u.regs[i:i+8:i+8]
-		to[0] = max(to[0], uint8(w)&63)
-		to[1] = max(to[1], uint8(w>>6)&63)
-		to[2] = max(to[2], uint8(w>>12)&63)
-		to[3] = max(to[3], uint8(w>>18)&63)
-		to[4] = max(to[4], uint8(w>>24)&63)
-		to[5] = max(to[5], uint8(w>>30)&63)
-		to[6] = max(to[6], uint8(w>>36)&63)
-		to[7] = max(to[7], uint8(w>>42)&63)
+		w, to := eight(packed, i/8*6), u.regs[i:i+8:i+8]
+		w = w&0xffffff | w<<8&0x00ffffff00000000
+		w = w&0x00000fff00000fff | w<<4&0x0fff00000fff0000
+		w = w&0x003f003f003f003f | w<<2&0x3f003f003f003f00
+		have := binary.LittleEndian.Uint64(to)
+		greater := ((w | tops) - have) & tops // of the bytes in which w is at least have
+		binary.LittleEndian.PutUint64(to, have^(have^w)&(greater-greater>>7))
 	}
 }
 
@@ -74,8 +74,10 @@ func (u *Union) Into(b []byte, limit int) (out []byte, err error) {
 // pack writes all registers in the dense form.
 func (u *Union) pack(packed []byte) {
 	for i := 0; i < Registers; i += 8 {
-		r, to := u.regs[i:i+8:i+8], packed[i*6/8:][:6:6]
-		w := uint64(r[0]) | uint64(r[1])<<6 | uint64(r[2])<<12 | uint64(r[3])<<18 | uint64(r[4])<<24 | uint64(r[5])<<30 | uint64(r[6])<<36 | uint64(r[7])<<42
+		w, to := binary.LittleEndian.Uint64(u.regs[i:]), packed[i/8*6:][:6:6]
+		w = w&0x003f003f003f003f | w>>2&0x0fc00fc00fc00fc0
+		w = w&0x00000fff00000fff | w>>4&0x00fff00000fff000
+		w = w&0xffffff | w>>8&0xffffff000000
 		binary.LittleEndian.PutUint32(to, uint32(w))
 		binary.LittleEndian.PutUint16(to[4:], uint16(w>>32))
 	}
