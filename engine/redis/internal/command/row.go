@@ -119,6 +119,8 @@ const (
 	NoHotKeys    // HOTKEYS does not count it
 	Standalone   // a command of cluster mode that a server without it answers too, if cluster-nodes is set
 	ChoosesReads // says whether the connection reads from replicas
+	ChecksKeys   // a search that checks the right to each key that it returns, counts or deletes
+	Profiles     // a search that measures its clauses
 	Unlimited    // a user's rate limit never refuses it, because other nodes check this one with it
 
 	// inherited are the flags that a command passes on to its subcommands.
