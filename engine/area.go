@@ -61,3 +61,9 @@ func (a *area) ebb() {
 		a.markTide()
 	}
 }
+
+// shrink is ebb for a server that cannot spare the memory below the mark either.
+func (a *area) shrink() {
+	discardBytes(a.all[outKeep:areaTide])
+	a.ebb()
+}

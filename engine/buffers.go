@@ -126,9 +126,13 @@ func (c *Conn) pending() int { return len(c.out) - c.sent }
 func (c *Conn) stash(w *Worker, from int) {
 	from += w.sent
 	rest := w.Out[from:]
+	scarce := w.outIsScarce()
+	if w.reserved != nil && len(rest) > 0 {
+		c.holdReply(w, len(rest))
+	}
 	switch {
 	case len(rest) == 0:
-	case c.out == nil && w.area.has(rest) && len(rest) >= areaFrom:
+	case c.out == nil && w.area.has(rest) && (len(rest) >= areaFrom || scarce):
 		out := w.Out
 		c.outArea = w.area
 		w.area = nil
@@ -138,7 +142,9 @@ func (c *Conn) stash(w *Worker, from int) {
 		c.setOut(w.Out, from)
 		w.Out = make([]byte, 0, outFirst)
 	default:
-		c.append(rest)
+		if c.append(rest); scarce {
+			w.area.shrink()
+		}
 	}
 	w.reset()
 }
@@ -180,6 +186,9 @@ func (c *Conn) setOut(b []byte, sent int) {
 	if d := held - c.outHeld; d != 0 {
 		c.srv.resized(d, reused)
 		c.outHeld = held
+	}
+	if c.reply != nil {
+		c.replyDrained(held)
 	}
 	c.out, c.sent = b, sent
 	c.pendings.Store(int64(len(b) - sent))

@@ -77,13 +77,14 @@ type Conn struct {
 	expected  int   // length of the last large request, while the next one is likely to be as long; else 0
 	inArea    *area // where in lies if it is long, else nil; outArea likewise
 	outArea   *area
-	outHeld   int64   // bytes accounted for out
-	limits    *Limits // own limits, nil: the server's
-	tookAt    int64   // when the client last took some of the pending output, or it began; 0: none is pending
-	softSince int64   // since when the soft limit is exceeded, 0 not
-	heldAt    int     // place in the loop's list of those that do, from 1; 0 none
-	wake      int64   // when the session, a Timed, wants to be called, 0 never
-	place     driver  // whose epoll set the socket is in
+	outHeld   int64      // bytes accounted for out
+	reply     *heldReply // the reservation of a large reply in out, else nil
+	limits    *Limits    // own limits, nil: the server's
+	tookAt    int64      // when the client last took some of the pending output, or it began; 0: none is pending
+	softSince int64      // since when the soft limit is exceeded, 0 not
+	heldAt    int        // place in the loop's list of those that do, from 1; 0 none
+	wake      int64      // when the session, a Timed, wants to be called, 0 never
+	place     driver     // whose epoll set the socket is in
 
 	spared atomic.Int64  // pending output that does not count, because the client is taking it; changed by the owner
 	class  atomic.Uint32 // whose of the server's limits; changed by the owner

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/internal/budget"
 )
 
 const (
@@ -38,6 +39,8 @@ type Worker struct {
 	due  bool // Out is to be sent though it is short
 	trim *trimmer
 	area *area // where Out lies on a loop, so that a long reply grows in place; nil: on the heap
+
+	reserved *budget.Reservation // for Out; see HoldUntilSent
 
 	sent   int   // Out[:sent] has been sent by Conn.FinishReply, and its contents are undefined
 	writes int64 // system calls of FinishReply that no loop has counted yet
@@ -76,6 +79,9 @@ func (w *Worker) makeOut(inArea bool) {
 // reset empties the reply buffer for the next connection and gives back what one huge reply made of it.
 func (w *Worker) reset() {
 	w.due, w.sent = false, 0
+	if w.reserved != nil {
+		w.releaseReply()
+	}
 	if w.area != nil {
 		w.area.ebb()
 		w.Out = w.area.all[:0]
@@ -98,6 +104,7 @@ func (w *Worker) forget() {
 
 // discard gives up what a panic left behind. The worker must not be used again.
 func (w *Worker) discard() {
+	w.reserved.Release()
 	if w.Tx != nil {
 		w.Tx.Abandon()
 	}

@@ -57,19 +57,27 @@ func (e host) Call(user string, origin, words [][]byte) (reply []byte, err error
 	}
 	c.Args, c.Cmd, c.Internal = words, cmd, true
 	defer e.shared.Events.Deliver()
+	err = c.repeatForWorkingMemory(c.performCall)
+	return c.W.Out, err
+}
+
+// performCall enters the store, and runs the command of a Call.
+func (c *client) performCall() error {
+	e, cmd := c.e, c.Cmd
 	c.Tx.Enter()
 	defer c.Tx.Abandon()
 	alert := e.alert.Load()
 	if err := c.attend(cmd, alert); err != nil {
-		return nil, err
+		return err
 	}
 	if cmd.Flags&command.Write != 0 && (alert&command.AlertReplica != 0 || e.repl.Group.Unleased(alert)) {
-		return nil, replication.ErrReadOnly
+		return replication.ErrReadOnly
 	}
-	if err = c.perform(cmd); errors.Is(err, errHeld) {
-		err = errCallPaused
+	err := c.perform(cmd)
+	if errors.Is(err, errHeld) {
+		return errCallPaused
 	}
-	return c.W.Out, err
+	return err
 }
 
 // RetainHeap implements command.Engine.

@@ -225,6 +225,7 @@ func (c *client) Closed(*engine.Worker) {
 	c.endMonitor()
 	c.forgetPaused()
 	c.limit.Release()
+	c.Working.Reserved.Release()
 	c.iam.End()
 	c.untrack()
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/internal/budget"
 	"github.com/cachesrv/cachesrv/engine/internal/condition"
 	"github.com/cachesrv/cachesrv/engine/internal/tierwait"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
@@ -41,7 +42,8 @@ const (
 var sections = []section{
 	{name: "Server", rows: serverRows},
 	{name: "Clients", rows: clientRows},
-	{name: "Memory", rows: slices.Concat(memoryRows, tierwait.Rows(func(r *reading) core.TierStats { return r.e.store.TierStats() }))},
+	{name: "Memory", rows: slices.Concat(memoryRows, budget.Rows(func(r *reading) *budget.Budget { return &r.e.shared.Working }),
+		tierwait.Rows(func(r *reading) core.TierStats { return r.e.store.TierStats() }))},
 	{name: "Persistence", rows: slices.Concat(persistenceRows, saveRows, appendOnlyRows, backupRows, loadingRows)},
 	{name: "Stats", rows: statsRows},
 	{name: "Replication", rows: slices.Concat(fromReplication(slices.Concat(replication.ReplicationRows, replication.GroupRows)),

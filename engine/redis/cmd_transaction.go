@@ -41,6 +41,9 @@ func cmdEXEC(c *client) error {
 	if t == nil {
 		return errExecAlone
 	}
+	if err := c.AwaitTurn(); err != nil {
+		return err
+	}
 	err := t.execute(c)
 	for _, f := range t.After {
 		c.outside(f)

@@ -226,6 +226,7 @@ func (e *Engine) resetStats() {
 	e.rates.reset()
 	e.cluster.Stats.Reset()
 	e.store.ResetStats()
+	e.shared.Working.ResetStats()
 	if s := e.server.Load(); s != nil {
 		s.ResetStats()
 	}

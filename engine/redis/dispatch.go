@@ -147,6 +147,9 @@ func (c *client) finish() {
 	if cap(c.W.Keys) > keepArgs {
 		c.W.Keys = nil
 	}
+	if c.Working != (command.Working{}) {
+		c.endWorking()
+	}
 	if c.suspended() {
 		c.state = stateServing
 	}
@@ -225,6 +228,10 @@ func (c *client) answerError(cmd *command.Row, err error) (ran bool) {
 	case errors.Is(err, errSuspended):
 	case errors.Is(err, errHeld):
 		if err = c.awaitStore(); !errors.Is(err, errSuspended) {
+			c.reject(cmd, err)
+		}
+	case errors.Is(err, command.ErrNoWorkingMemory):
+		if err = c.awaitWorkingMemory(); !errors.Is(err, errSuspended) {
 			c.reject(cmd, err)
 		}
 	case c.awaitTransit(cmd, err):

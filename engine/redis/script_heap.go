@@ -1,4 +1,4 @@
-// The garbage collector's pace while there are scripts or large transactions.
+// The garbage collector's pace while there are scripts, large transactions or costly commands.
 
 package redis
 
@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/internal/budget"
 )
 
 // Scripts allocate garbage constantly, while the rest of the server's heap is only about 3 MB. At Go's default pace
@@ -25,11 +26,23 @@ const (
 	leastGrowth = 20
 )
 
+// leastGarbage is the least room for garbage. A server with a larger budget for working memory gets twice that budget.
+const leastGarbage = 4 << 20
+
 // heapPace is process-wide. growth is changed by the first script, then by the finalizer goroutine.
 var heapPace struct {
 	once     sync.Once
 	growth   int
-	retained atomic.Int64 // bytes of cached scripts, functions and large transactions
+	retained atomic.Int64                  // bytes of cached scripts, functions and large transactions
+	budget   atomic.Pointer[budget.Budget] // of the server that has last reserved working memory
+}
+
+// boundGarbage keeps the garbage in proportion to a budget from the next collection on.
+func boundGarbage(b *budget.Budget) {
+	if heapPace.budget.Load() != b {
+		heapPace.budget.Store(b)
+	}
+	paceHeap()
 }
 
 // paceHeap starts to monitor the heap, unless the operator has configured the GC pace.
@@ -59,13 +72,23 @@ func heapGrowthFor(live, retained int64) int {
 	return max(int(usualGrowth*(live-retained)/live), leastGrowth)
 }
 
+// liveHeap returns the bytes that the last collection has found in use.
+func liveHeap() int64 {
+	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	metrics.Read(sample)
+	return int64(sample[0].Value.Uint64())
+}
+
 // unused is an unreferenced object, so its finalizer runs after the next collection.
 type unused [64]byte
 
 func collected(*unused) {
-	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	metrics.Read(sample)
-	if growth := heapGrowthFor(int64(sample[0].Value.Uint64()), heapPace.retained.Load()); growth != heapPace.growth {
+	live := liveHeap()
+	growth := heapGrowthFor(live, heapPace.retained.Load())
+	if b := heapPace.budget.Load(); b != nil {
+		growth = min(growth, max(int(100*max(2*b.Size(), leastGarbage)/max(live, 1)), leastGrowth))
+	}
+	if growth != heapPace.growth {
 		heapPace.growth = growth
 		debug.SetGCPercent(growth)
 	}

@@ -9,12 +9,13 @@ import (
 	"fmt"
 	"os"
 	"runtime/debug"
+	"time"
 
 	"github.com/cachesrv/cachesrv/config/cgroup"
 )
 
 const (
-	// budgetStep is how far a limit is extended at a time. Free memory changes while a script runs, not least by its writes.
+	// budgetStep is how far, at most, a limit is extended at a time. Free memory changes while a script runs, not least by its writes.
 	budgetStep = 64 << 20
 	// budgetFloor is what any script gets without a check for free memory.
 	budgetFloor = 8 << 20
@@ -41,10 +42,28 @@ func spareMemory() int64 {
 
 // initialLimit is what a script may hold before Extend is asked.
 func (s *scripting) initialLimit() int64 {
+	floor := min(budgetFloor, s.e.shared.Working.Size()/4)
 	if limit := s.limit.Int(); limit > 0 {
-		return min(limit, budgetFloor)
+		return min(limit, floor)
 	}
-	return budgetFloor
+	return floor
+}
+
+// scriptCopies is how often the reply of a script's command is in memory: as bytes, as Lua values, and in the script's reply.
+const scriptCopies = 3
+
+// reserve makes the script's share of the working memory at least total bytes. Waiting does not make it overdue.
+func (r *runner) reserve(total int64) {
+	c := r.c
+	if total <= r.reserved || c.conn == nil || c.Tx.Replays() {
+		return
+	}
+	r.reserved = total
+	paused, since := r.timer != nil && r.timer.Stop(), time.Now()
+	c.reserveAtomic(total)
+	if r.waited += time.Since(since); paused {
+		r.timer.Reset(time.Duration(r.threshold.Int())*time.Millisecond + r.waited - time.Since(r.began))
+	}
 }
 
 // Kept implements script.Host. Neither the script's pending journal records nor the buffers of clients are its own memory.
@@ -60,7 +79,10 @@ func (r *runner) committed() bool {
 func (r *runner) Extend(held, more int64) (int64, error) {
 	r.extended = r.extended || held > 2*budgetStep || more > 2*budgetStep
 	// Tables and buffers grow by doubling, so the next allocation can be a large part of what is held already.
-	ceiling := max(budgetFloor, held/2+r.spare())
+	ceiling := int64(budgetFloor)
+	if held+more > budgetFloor/2 {
+		ceiling = max(ceiling, held/2+r.spare())
+	}
 	limit := r.limit.Int()
 	if limit > 0 && limit <= ceiling && !r.committed() {
 		if more > limit-held {
@@ -70,7 +92,9 @@ func (r *runner) Extend(held, more int64) (int64, error) {
 	}
 	switch {
 	case more <= ceiling-held:
-		return min(ceiling, held+more+budgetStep), nil
+		limit := min(ceiling, held+more+min(held/2+more/2, budgetStep))
+		r.reserve(limit)
+		return limit, nil
 	case r.written.Load():
 		return 0, fmt.Errorf("the server has only %s available for the script; its writes so far remain", human(ceiling))
 	}

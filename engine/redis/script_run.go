@@ -44,8 +44,10 @@ type runner struct {
 	first    [][]byte // copy of the first record, until there is a second
 	firstDB  int
 	written  atomic.Bool
-	extended bool   // it has used so much memory that its end is worth a garbage collection
-	counted  string // the latest error of its commands, which is in the statistics already
+	extended bool          // it has used so much memory that its end is worth a garbage collection
+	reserved int64         // of the working memory; see reserve
+	waited   time.Duration // for that
+	counted  string        // the latest error of its commands, which is in the statistics already
 
 	// For the list of running scripts, under mu.
 	listed, busy bool
@@ -60,6 +62,7 @@ func (r *runner) begin(c *client, name string) {
 	r.agent.V3 = false
 	r.agent.script, r.agent.scripted = r, true
 	r.mute, r.records, r.oom, r.counted = false, 0, false, ""
+	r.reserved, r.waited = 0, 0
 	if r.written.Load() {
 		r.written.Store(false)
 	}
@@ -343,6 +346,9 @@ func (r *runner) seal() {
 
 // run runs what is to run: under the locks of the declared keys if it is safe, proven to use no others, else with the store to itself.
 func (r *runner) run(safe bool) error {
+	if err := r.c.AwaitTurn(); err != nil {
+		return err
+	}
 	if !safe {
 		var missing error
 		err := r.c.alone(func() {

@@ -45,11 +45,11 @@ type State struct{ last atomic.Uint32 }
 
 // Suspend stops feeding conn until its Resume or GoOn. Only the connection's owner calls it.
 //
-// For Lock and Tier the caller follows it with conn.Await or conn.AwaitStore instead. The client has no reason to
+// For Lock, Tier and WorkingMemory the caller follows it with conn.Await or conn.AwaitStore instead. The client has no reason to
 // expect those waits, so its request must still run if it has closed its side of the connection.
 func (s *State) Suspend(conn *engine.Conn, why Reason) {
 	s.last.Store(uint32(why))
-	if why != Lock && why != Tier {
+	if why != Lock && why != Tier && why != WorkingMemory {
 		conn.Suspend()
 	}
 }

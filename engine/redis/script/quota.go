@@ -35,7 +35,7 @@ const (
 	lookAfter  = time.Millisecond       // shorter scripts never look
 	slowBatch  = 200 * time.Microsecond // steps that took so long allocate much: the next look comes soon
 	bigBlock   = 64 << 10               // a library announces what it allocates from here on
-	owedAtMost = 16 << 20               // announced bytes that make it look at once
+	owedAtMost = 16 << 20               // see owedLimit
 )
 
 // The reasons to stop.
@@ -201,10 +201,18 @@ func (q *quota) Room(L *lua.Thread, n int) {
 	tooLarge := q.limits.Memory > 0 && int64(n) > q.limits.Memory
 	if tooLarge && q.why == 0 && !q.fits(0, int64(n)) {
 		q.why = stopMemory
-	} else if q.owed += int64(n); q.owed > owedAtMost && q.why == 0 {
+	} else if q.owed += int64(n); q.owed > q.owedLimit() && q.why == 0 {
 		q.look(int64(n))
 	}
 	q.mustGoOn(L)
+}
+
+// owedLimit is how many announced bytes make it look at once.
+func (q *quota) owedLimit() int64 {
+	if q.limits.Memory > 0 {
+		return min(q.limits.Memory/2, owedAtMost)
+	}
+	return owedAtMost
 }
 
 // worked counts n steps, of a library function too, and ends the script if it has to end.

@@ -45,13 +45,11 @@ func cmdCLUSTERSCAN(c Request) error {
 	case k.Typ != nil && !c.Server.Types.Named(k.Typ):
 		return command.Errorf("ERR unknown type name '%s'", command.CString(k.Typ, 128))
 	case begin:
-		k.Reply(c.Context, slotCursor{slot: max(only, 0)}.text("0"))
-		return nil
+		return k.Reply(slotCursor{slot: max(only, 0)}.text("0"))
 	case only != NoSlot && only != at.slot:
 		return errCursorSlot
 	}
-	k.Reply(c.Context, c.scanSlots(&k, at, only != NoSlot))
-	return nil
+	return k.Reply(c.scanSlots(&k, at, only != NoSlot))
 }
 
 // scanSlots scans from a cursor through consecutive slots of this shard, or only the first if stay is set. It returns

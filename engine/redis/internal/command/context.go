@@ -48,8 +48,11 @@ type Host interface {
 	WroteIn(db int, k core.Key)
 	// NeedRoom decides about a command that needs n bytes more than are free. See Context.Room.
 	NeedRoom(n int64) error
-	// ReserveWorking makes the request's share of the working memory total bytes. See Context.Reserve.
-	ReserveWorking(total int64) error
+	// ReserveWorking makes the request's share of the working memory total bytes. An atomic request cannot be
+	// repeated. See Context.Reserve.
+	ReserveWorking(total int64, atomic bool) error
+	// AwaitWorkingTurn is the slow path of Context.AwaitTurn.
+	AwaitWorkingTurn() error
 	// ReadsAnything reports whether the user may read keys that the request does not name.
 	ReadsAnything() bool
 	// MayRead reports whether the user may read one such key.

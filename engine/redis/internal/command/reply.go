@@ -35,23 +35,41 @@ func (c *Context) ErrorReply(err string) { c.W.Out = resp.AppendError(c.W.Out, e
 // Elem replies an element of a packed sequence as a string.
 func (c *Context) Elem(e pack.Elem) { c.W.Out = AppendElem(c.W.Out, e) }
 
+// Value is Bulk for a stored value of any length. Return its error, which is that of ReserveReply.
+func (c *Context) Value(b []byte) error {
+	if err := c.ReserveReply(int64(len(b))); err != nil {
+		return err
+	}
+	c.Bulk(b)
+	return nil
+}
+
 // OnlyBulk is Bulk for the whole reply of a read-only command that cannot fail any more. A large value is sent straight
 // from the store, so the reply cannot be taken back.
-func (c *Context) OnlyBulk(b []byte) {
+// Return its error, which is that of ReserveReply.
+func (c *Context) OnlyBulk(b []byte) error {
 	if len(b) >= engine.DirectFrom {
-		c.Host.LargeBulk(b)
-		return
+		return c.largeBulk(b)
 	}
 	c.W.Out = resp.AppendBulk(c.W.Out, b)
+	return nil
+}
+
+func (c *Context) largeBulk(b []byte) error {
+	err := c.ReserveReply(int64(len(b)))
+	if err == nil {
+		c.Host.LargeBulk(b)
+	}
+	return err
 }
 
 // OnlyElem is OnlyBulk for an element of a packed sequence.
-func (c *Context) OnlyElem(e pack.Elem) {
+func (c *Context) OnlyElem(e pack.Elem) error {
 	if e.Text == nil {
 		c.BulkInt(e.Num)
-		return
+		return nil
 	}
-	c.OnlyBulk(e.Text)
+	return c.OnlyBulk(e.Text)
 }
 
 func AppendElem(out []byte, e pack.Elem) []byte {

@@ -2,7 +2,11 @@
 
 package command
 
-import "github.com/cachesrv/cachesrv/engine/redis/resp"
+import (
+	"slices"
+
+	"github.com/cachesrv/cachesrv/engine/redis/resp"
+)
 
 // OpenArray begins an array of a number of elements that CloseArray gives, with what OpenArray returned.
 func (c *Context) OpenArray() (mark int) {
@@ -22,4 +26,11 @@ func (c *Context) CloseArray(mark, n int) {
 		copy(c.W.Out[mark+len(head):], c.W.Out[mark+room:end])
 	}
 	copy(c.W.Out[mark:], head)
+}
+
+// ScanAt makes the n elements that were replied since mark the reply of a SCAN command.
+func (c *Context) ScanAt(mark, n int, cursor string) {
+	var b [96]byte
+	head := resp.AppendArray(resp.AppendBulkString(resp.AppendArray(b[:0], 2), cursor), n)
+	c.W.Out = slices.Insert(c.W.Out, mark, head...)
 }

@@ -187,6 +187,9 @@ func (s *search) reply(c *command.Context, t *tree, from, to uint64) error {
 		} else {
 			replyUnsigned(c, index)
 		}
+		if err := c.ReserveReply(0); err != nil {
+			return err
+		}
 		if n++; int64(n) == s.limit {
 			break
 		}

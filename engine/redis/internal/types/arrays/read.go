@@ -32,10 +32,9 @@ func cmdARGET(c *command.Context) error {
 		return err
 	}
 	if value, ok := t.get(index); ok {
-		c.OnlyBulk(value)
-	} else {
-		c.Null()
+		return c.OnlyBulk(value)
 	}
+	c.Null()
 	return nil
 }
 
@@ -61,6 +60,9 @@ func cmdARMGET(c *command.Context) error {
 		if int64(len(c.W.Out)) > limit {
 			return command.ErrReplyTooLong
 		}
+		if err := c.ReserveReply(0); err != nil {
+			return err
+		}
 	}
 	return nil
 }
@@ -68,11 +70,14 @@ func cmdARMGET(c *command.Context) error {
 func distance(a, b uint64) uint64 { return max(a, b) - min(a, b) }
 
 // replyRange replies with the value or a null for each index of a range, without an array header.
-func replyRange(c *command.Context, t *tree, from, to uint64) {
+func replyRange(c *command.Context, t *tree, from, to uint64) error {
 	var done uint64
 	for index, value := range t.scan(from, to) {
 		for ; done < distance(from, index); done++ {
 			c.Null()
+		}
+		if err := c.ReserveReply(int64(len(value))); err != nil {
+			return err
 		}
 		c.Bulk(value)
 		done++
@@ -80,6 +85,7 @@ func replyRange(c *command.Context, t *tree, from, to uint64) {
 	for ; done <= distance(from, to); done++ {
 		c.Null()
 	}
+	return c.ReserveReply(0)
 }
 
 // ARGETRANGE key start end
@@ -96,8 +102,7 @@ func cmdARGETRANGE(c *command.Context) error {
 		return errLongRange
 	}
 	c.Array(int(distance(from, to)) + 1)
-	replyRange(c, &t, from, to)
-	return nil
+	return replyRange(c, &t, from, to)
 }
 
 // ARLASTITEMS key count [REV]
@@ -128,10 +133,13 @@ func cmdARLASTITEMS(c *command.Context) error {
 	for i := range runs {
 		if len(c.Args) == 4 {
 			if run := runs[1-i]; run.n > 0 {
-				replyRange(c, &t, run.end-1, run.end-run.n)
+				err = replyRange(c, &t, run.end-1, run.end-run.n)
 			}
 		} else if run := runs[i]; run.n > 0 {
-			replyRange(c, &t, run.end-run.n, run.end-1)
+			err = replyRange(c, &t, run.end-run.n, run.end-1)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil

@@ -41,6 +41,9 @@ func bitopApart(c *command.Context) error {
 	if err := c.Room(int64(size)); err != nil {
 		return err
 	}
+	if err := c.Reserve(2 * int64(size)); err != nil {
+		return err
+	}
 	result := combined(name, size, values)
 	if err := strs.Put(c, 0, result, "set"); err != nil {
 		return err

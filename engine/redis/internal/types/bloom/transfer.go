@@ -93,6 +93,9 @@ func cmdSCANDUMP(c *command.Context) error {
 		chunk = chunk[:min(len(chunk), sketch.MaxChunk)]
 		next = iterator + int64(len(chunk))
 	}
+	if err := c.ReserveReply(int64(len(chunk))); err != nil {
+		return err
+	}
 	c.Array(2)
 	c.Integer(next)
 	c.Bulk(chunk)

@@ -39,6 +39,12 @@ func cmdDUMP(c *command.Context) error {
 		c.Null()
 		return nil
 	}
+	if err := c.Reserve(2 * it.Bytes()); err != nil { // the payload grows in scratch space
+		return err
+	}
+	if err := c.ReserveReply(it.Bytes()); err != nil {
+		return err
+	}
 	w := command.Writers.Get().(*rdb.Writer)
 	w.Out = c.W.Scratch[:0]
 	c.W.Scratch = nil // the values' own need
@@ -106,6 +112,9 @@ func cmdRESTORE(c *command.Context) error {
 	kind, value, err := rdb.Unframe(c.Args[3])
 	if err != nil {
 		return command.ErrPayload
+	}
+	if err := c.Reserve(int64(len(value))); err != nil {
+		return err
 	}
 	d := decoders.Get().(*rdb.Decoder)
 	if kind.Type() == rdb.Module {

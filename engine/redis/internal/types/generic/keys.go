@@ -9,7 +9,6 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/redis/glob"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
-	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
 func keyCommands() []*command.Row {
@@ -106,18 +105,17 @@ func cmdTYPE(c *command.Context) error {
 func cmdKEYS(c *command.Context) error {
 	pattern := c.Args[1]
 	all := string(pattern) == "*"
-	n, names := 0, c.W.Scratch[:0]
+	var err error
+	n, mark := 0, c.OpenArray()
 	c.Tx.Each(c.DB, func(it core.Item) bool {
 		if name := it.Name(); all || glob.Match(pattern, name) {
 			n++
-			names = resp.AppendBulk(names, name)
+			err = c.Value(name)
 		}
-		return true
+		return err == nil
 	})
-	c.Array(n)
-	c.W.Out = append(c.W.Out, names...)
-	c.KeepScratch(names)
-	return nil
+	c.CloseArray(mark, n)
+	return err
 }
 
 // RANDOMKEY

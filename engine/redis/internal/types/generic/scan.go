@@ -7,21 +7,21 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
-	"github.com/cachesrv/cachesrv/engine/redis/resp"
 )
 
 // KeyScan is what of the keys is asked for, and what was found.
 type KeyScan struct {
 	command.ScanOptions
-	Typ   []byte // nil: every type
-	Seen  int
-	n     int
-	types *command.Types
-	names []byte // as replied
+	Typ  []byte // nil: every type
+	Seen int
+	n    int
+	c    *command.Context
+	mark int   // where the reply begins
+	err  error // of reserving it
 }
 
 func NewKeyScan(c *command.Context) KeyScan {
-	return KeyScan{ScanOptions: command.ScanOptions{Count: 10}, types: c.Server.Types, names: c.W.Scratch[:0]}
+	return KeyScan{ScanOptions: command.ScanOptions{Count: 10}, c: c, mark: len(c.W.Out)}
 }
 
 // Option takes one of the options that both commands have.
@@ -39,19 +39,16 @@ func (k *KeyScan) Option(s *command.Scanner) bool {
 // Visit takes a key that the walk has come to.
 func (k *KeyScan) Visit(it core.Item) {
 	k.Seen++
-	if k.Matches(it.Name()) && (k.Typ == nil || command.SameName(k.Typ, k.types.Name(it))) {
+	if k.err == nil && k.Matches(it.Name()) && (k.Typ == nil || command.SameName(k.Typ, k.c.Server.Types.Name(it))) {
 		k.n++
-		k.names = resp.AppendBulk(k.names, it.Name())
+		k.err = k.c.Value(it.Name())
 	}
 }
 
 // Reply gives the names, and where to go on.
-func (k *KeyScan) Reply(c *command.Context, cursor string) {
-	c.Array(2)
-	c.BulkString(cursor)
-	c.Array(k.n)
-	c.W.Out = append(c.W.Out, k.names...)
-	c.KeepScratch(k.names)
+func (k *KeyScan) Reply(cursor string) error {
+	k.c.ScanAt(k.mark, k.n, cursor)
+	return k.err
 }
 
 // SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]
@@ -70,6 +67,5 @@ func cmdSCAN(c *command.Context) error {
 		return s.Err
 	}
 	cursor = c.Tx.Scan(c.DB, cursor, k.Count, k.Visit)
-	k.Reply(c, strconv.FormatUint(cursor, 10))
-	return nil
+	return k.Reply(strconv.FormatUint(cursor, 10))
 }

@@ -98,7 +98,9 @@ func cmdSORT(c *command.Context) error {
 	if s.asIs && s.store && it.Ok() && it.Type() == core.Set {
 		s.asIs, s.alpha, s.byValue = false, true, false // or the order would be another on every server
 	}
-	s.load(it)
+	if err := s.load(it); err != nil {
+		return err
+	}
 	if !s.asIs {
 		if !s.weigh() {
 			return errSortScore
@@ -200,6 +202,9 @@ func (s *sorting) reply() error {
 		if len(s.gets) > 0 && len(c.W.Out) > c.Server.MaxReply {
 			return command.ErrOutOfRange
 		}
+		if err := c.ReserveReply(0); err != nil {
+			return err
+		}
 	}
 	return nil
 }
@@ -210,6 +215,9 @@ func (s *sorting) storeAll() error {
 	c, size := s.c, 0
 	if len(s.gets) > c.Server.MaxReply/each/max(s.to-s.from, 1) {
 		return command.ErrOutOfRange
+	}
+	if err := c.Reserve(int64(each * (s.to - s.from) * max(len(s.gets), 1))); err != nil {
+		return err
 	}
 	values := make([][]byte, 0, (s.to-s.from)*max(len(s.gets), 1))
 	for i := s.from; i < s.to; i++ {

@@ -9,14 +9,13 @@ import (
 )
 
 // loadOrdered loads a collection that has an order of its own.
-func (s *sorting) loadOrdered(p value.Place, t core.Type) {
+func (s *sorting) loadOrdered(p value.Place, t core.Type) error {
 	if t == core.SortedSet {
-		s.loadScores(value.OpenSortedSet(p))
-		return
+		return s.loadScores(value.OpenSortedSet(p))
 	}
 	var l value.List
 	l.Open(p, &s.c.W.Scratch)
-	s.loadList(&l)
+	return s.loadList(&l)
 }
 
 // inOrder sets the window of n elements and says what is to be loaded: all of them, or if they stay in their order only the window, which DESC
@@ -30,15 +29,14 @@ func (s *sorting) inOrder(n int) (from, count int) {
 			from = n - 1 - from
 		}
 	}
-	s.vector = make([]sortable, 0, count)
 	return from, count
 }
 
 // loadList loads a list.
-func (s *sorting) loadList(l *value.List) {
+func (s *sorting) loadList(l *value.List) error {
 	from, count := s.inOrder(l.Len())
-	if count == 0 {
-		return
+	if err := s.makeVector(count, l.Share(count, l.Len())); err != nil || count == 0 {
+		return err
 	}
 	step := 1
 	if s.asIs && s.desc {
@@ -48,25 +46,27 @@ func (s *sorting) loadList(l *value.List) {
 	for at := l.Seek(from); len(s.vector) < count; {
 		e, ok := at.Step(step)
 		if !ok {
-			return
+			break
 		}
 		s.add(e, true)
 	}
+	return nil
 }
 
 // loadScores loads a sorted set.
-func (s *sorting) loadScores(z value.SortedSet) {
+func (s *sorting) loadScores(z value.SortedSet) error {
 	rank, count := s.inOrder(z.Len())
-	if count == 0 {
-		return
+	if err := s.makeVector(count, 0); err != nil || count == 0 {
+		return err
 	}
 	for w := z.From(rank, s.asIs && s.desc); len(s.vector) < count; {
 		m, ok := w.Next()
 		if !ok {
-			return
+			break
 		}
 		s.add(m, false)
 	}
+	return nil
 }
 
 // fieldOf is a field of a hash.

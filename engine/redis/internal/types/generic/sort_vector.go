@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"cmp"
 	"strconv"
+	"unsafe"
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/pack"
@@ -23,21 +24,32 @@ type sortable struct {
 }
 
 // load fills the vector and sets the window. Where the order is the collection's own only the window is loaded.
-func (s *sorting) load(it core.Item) {
+func (s *sorting) load(it core.Item) error {
 	if !it.Ok() {
-		return
+		return nil
 	}
 	p := value.At(s.c.Tx, s.c.Server.Limits, s.c.DB, s.c.Keys[0], it)
 	if it.Type() == core.Set {
 		set := value.OpenSet(p)
 		s.window(set.Len())
-		s.vector = make([]sortable, 0, set.Len())
+		if err := s.makeVector(set.Len(), 0); err != nil {
+			return err
+		}
 		for i := set.Iter(); i.Next(); {
 			s.add(i.Elem, false)
 		}
-		return
+		return nil
 	}
-	s.loadOrdered(p, it.Type())
+	return s.loadOrdered(p, it.Type())
+}
+
+// makeVector reserves and allocates room for n elements, of whose text copied bytes will be the sorting's own.
+func (s *sorting) makeVector(n int, copied int64) error {
+	if err := s.c.Reserve(int64(n)*int64(unsafe.Sizeof(sortable{})) + copied); err != nil {
+		return err
+	}
+	s.vector = make([]sortable, 0, n)
+	return nil
 }
 
 // add appends an element to the vector. passing: its bytes are valid for a moment only.

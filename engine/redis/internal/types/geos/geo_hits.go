@@ -25,6 +25,9 @@ type geoHits struct {
 	order []geo.Ranking
 }
 
+// hitBytes is the memory of a hit and its ranking, in slices that grow.
+const hitBytes = 128
+
 // keepHits is how many results a kept memory has room for.
 const keepHits = 1 << 14
 
@@ -49,14 +52,16 @@ func (q *geoQuery) answer() error {
 	c := q.c
 	if q.dest == nil && q.order == asFound {
 		mark := len(c.W.Out)
-		n := q.find(nil)
+		n, err := q.find(nil)
 		c.ArrayAt(mark, n)
-		return nil
+		return err
 	}
 	h := takeHits()
 	defer giveHits(h)
-	q.find(h)
-	n := len(h.all)
+	n, err := q.find(h)
+	if err != nil {
+		return err
+	}
 	if q.count > 0 {
 		n = int(min(q.count, int64(n)))
 	}
@@ -67,14 +72,17 @@ func (q *geoQuery) answer() error {
 	c.Array(n)
 	for i := range n {
 		q.reply(h.at(i))
+		if err := c.ReserveReply(0); err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
 // find walks over the cells and takes what the shape holds, to h or if that is nil to the reply. It tells how many they are.
-func (q *geoQuery) find(h *geoHits) (n int) {
+func (q *geoQuery) find(h *geoHits) (n int, err error) {
 	if !q.source.Ok() {
-		return 0
+		return 0, nil
 	}
 	search, cover := q.shape.Search(), geo.Cover{}
 	if q.polygon != nil {
@@ -102,15 +110,17 @@ func (q *geoQuery) find(h *geoHits) (n int) {
 			hit := geoHit{w.Member(), score, d}
 			if n++; h != nil {
 				h.all = append(h.all, hit)
+				err = q.c.Reserve(hitBytes)
 			} else {
 				q.reply(&hit)
+				err = q.c.ReserveReply(0)
 			}
-			if q.any && int64(n) == q.count {
-				return n
+			if err != nil || q.any && int64(n) == q.count {
+				return n, err
 			}
 		}
 	}
-	return n
+	return n, nil
 }
 
 // reply is one result.

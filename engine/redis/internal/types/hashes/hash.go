@@ -61,10 +61,9 @@ func cmdHGET(c *command.Context) error {
 		return err
 	}
 	if v, ok := h.Get(c.Args[2]); ok {
-		c.OnlyElem(v)
-	} else {
-		c.Null()
+		return c.OnlyElem(v)
 	}
+	c.Null()
 	return nil
 }
 
@@ -92,6 +91,9 @@ func cmdHMGET(c *command.Context) error {
 		mark := len(c.W.Out)
 		if replyField(c, &h, name); r.Over(c, c.Args[2:], i, mark) {
 			return command.ErrReplyTooLong
+		}
+		if err := c.ReserveReply(0); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -138,6 +140,9 @@ func cmdHGETALL(c *command.Context) error {
 	if err := openHash(c, &h, false); err != nil {
 		return err
 	}
+	if err := c.ReserveReply(h.Bytes()); err != nil {
+		return err
+	}
 	c.Mapping(h.Live())
 	if lp := h.Packed(); lp != nil {
 		out := c.W.Out
@@ -147,8 +152,7 @@ func cmdHGETALL(c *command.Context) error {
 		c.W.Out = out
 		return nil
 	}
-	fields(c, &h, true, true)
-	return nil
+	return fields(c, &h, true, true)
 }
 
 // HKEYS key
@@ -163,12 +167,11 @@ func listFields(c *command.Context, names, values bool) error {
 		return err
 	}
 	c.Array(h.Live())
-	fields(c, &h, names, values)
-	return nil
+	return fields(c, &h, names, values)
 }
 
 // fields replies the names or the values of a hash, or both.
-func fields(c *command.Context, h *value.Hash, names, values bool) {
+func fields(c *command.Context, h *value.Hash, names, values bool) error {
 	i := h.Iter()
 	for f, ok := i.Next(); ok; f, ok = i.Next() {
 		if names {
@@ -177,7 +180,11 @@ func fields(c *command.Context, h *value.Hash, names, values bool) {
 		if values {
 			c.Elem(f.Value)
 		}
+		if err := c.ReserveReply(0); err != nil {
+			return err
+		}
 	}
+	return nil
 }
 
 // HSET key field value [field value …]

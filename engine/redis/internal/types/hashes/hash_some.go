@@ -9,7 +9,6 @@ import (
 	"github.com/cachesrv/cachesrv/core/pack"
 	"github.com/cachesrv/cachesrv/engine/redis/glob"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
-	"github.com/cachesrv/cachesrv/engine/redis/resp"
 	"github.com/cachesrv/cachesrv/engine/redis/value"
 )
 
@@ -62,6 +61,11 @@ func cmdHRANDFIELD(c *command.Context) error {
 		return err
 	}
 	live := int64(h.Live())
+	if n > 0 {
+		if err := c.ReserveReply(h.Share(int(min(n, live)), int(live))); err != nil {
+			return err
+		}
+	}
 	switch {
 	case n == 0 || live == 0:
 		c.Array(0)
@@ -85,8 +89,8 @@ func rollFields(c *command.Context, h *value.Hash, n int64, values bool) error {
 	for d := h.Dice(); n > 0; n-- {
 		field, value := d.Roll()
 		pair(c, field, value, values)
-		if len(c.W.Out) > c.Server.MaxReply {
-			return command.ErrOutOfRange
+		if err := c.RepeatedElement(); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -148,7 +152,10 @@ func cmdHSCAN(c *command.Context) error {
 	if string(pattern) == "*" {
 		pattern = nil
 	}
-	n, out := 0, c.W.Scratch[:0]
+	if err := c.ReserveReply(h.Share(int(min(count, int64(h.Len()))), h.Len())); err != nil {
+		return err
+	}
+	n, mark := 0, len(c.W.Out)
 	var digits [20]byte
 	cursor = h.Scan(cursor, int(min(count, math.MaxInt32)), func(field, value pack.Elem) {
 		if pattern != nil {
@@ -161,16 +168,12 @@ func cmdHSCAN(c *command.Context) error {
 			}
 		}
 		n++
-		out = command.AppendElem(out, field)
+		c.Elem(field)
 		if values {
 			n++
-			out = command.AppendElem(out, value)
+			c.Elem(value)
 		}
 	})
-	c.Array(2)
-	c.BulkString(strconv.FormatUint(cursor, 10))
-	c.W.Out = resp.AppendArray(c.W.Out, n)
-	c.W.Out = append(c.W.Out, out...)
-	c.KeepScratch(out)
+	c.ScanAt(mark, n, strconv.FormatUint(cursor, 10))
 	return nil
 }

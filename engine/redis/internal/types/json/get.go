@@ -77,9 +77,23 @@ func (r *request) getOptions(p *jsondoc.Printer, paths [][]byte) (format replyFo
 func (r *request) printPath(p *jsondoc.Printer, top jsondoc.Value, path []byte, first bool) error {
 	matches, err := r.matches(top, path)
 	if err == nil {
+		err = r.reserveText(matches, len(p.Out)-len(r.W.Out))
+	}
+	if err == nil {
 		err = printMatches(p, matches, first)
 	}
 	return err
+}
+
+// reserveText reserves the reply for some values, after printed bytes that it does not have yet.
+func (r *request) reserveText(values []jsondoc.Value, printed int) error {
+	var size int64
+	for _, v := range values {
+		if size += v.Bytes(); size > int64(r.Server.MaxReply) { // nested matches would each be measured again
+			break
+		}
+	}
+	return r.ReserveReply(int64(printed) + size + size/2)
 }
 
 func printMatches(p *jsondoc.Printer, matches []jsondoc.Value, first bool) error {
@@ -127,6 +141,9 @@ func (r *request) replyExpanded(top jsondoc.Value, paths [][]byte, format replyF
 		if err != nil {
 			return err
 		}
+		if err := r.reserveText(matches, 0); err != nil {
+			return err
+		}
 		r.Array(len(matches))
 		for _, v := range matches {
 			p.Out = r.W.Out
@@ -160,6 +177,9 @@ func cmdMGET(r *request) error {
 		if !found || r.path.Legacy() && len(matches) == 0 {
 			r.Null()
 			continue
+		}
+		if err := r.reserveText(matches, 0); err != nil {
+			return err
 		}
 		var p jsondoc.Printer
 		mark := r.beginText(&p)
@@ -196,6 +216,13 @@ func cmdRESP(r *request) error {
 	top, err := r.read(0)
 	if err != nil || !top.Ok() {
 		return r.nullOr(err)
+	}
+	matches, err := r.matches(top, r.pathAt(2))
+	if err == nil {
+		err = r.reserveText(matches, 0)
+	}
+	if err != nil {
+		return err
 	}
 	return r.describe(top, r.pathAt(2), errNoPath, func(v jsondoc.Value) { r.W.Out = appendRESP(r.W.Out, r.V3, v) })
 }

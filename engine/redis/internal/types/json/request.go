@@ -151,6 +151,9 @@ func (r *request) replyEach(matches []jsondoc.Value, reply func(jsondoc.Value)) 
 			return command.ErrReplyTooLong
 		}
 		reply(v)
+		if err := r.ReserveReply(0); err != nil {
+			return err
+		}
 	}
 	return nil
 }

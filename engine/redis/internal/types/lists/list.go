@@ -200,6 +200,9 @@ func takeOne(c *command.Context, l *value.List, k int, front bool) error {
 func take(c *command.Context, l *value.List, k int, front bool, count int64) error {
 	size := l.Len()
 	n := int(min(count, int64(size)))
+	if err := c.ReserveReply(l.Share(n, size)); err != nil {
+		return err
+	}
 	c.Array(n)
 	if n == 0 {
 		return nil
@@ -259,10 +262,9 @@ func cmdLINDEX(c *command.Context) error {
 		return err
 	}
 	if i, ok := indexIn(index, l.Len()); ok {
-		c.OnlyElem(l.At(i))
-	} else {
-		c.Null()
+		return c.OnlyElem(l.At(i))
 	}
+	c.Null()
 	return nil
 }
 
@@ -285,6 +287,9 @@ func cmdLRANGE(c *command.Context) error {
 		return err
 	}
 	from, n := rangeIn(start, stop, l.Len())
+	if err := c.ReserveReply(l.Share(n, l.Len())); err != nil {
+		return err
+	}
 	c.Array(n)
 	if n > 0 {
 		elems(c, &l, from, n)

@@ -10,7 +10,6 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/pack"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
-	"github.com/cachesrv/cachesrv/engine/redis/resp"
 	"github.com/cachesrv/cachesrv/engine/redis/value"
 )
 
@@ -167,6 +166,9 @@ func cmdSMEMBERS(c *command.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := c.ReserveReply(s.Bytes()); err != nil {
+		return err
+	}
 	c.Set(s.Len())
 	for i := s.Iter(); i.Next(); {
 		c.Elem(i.Elem)
@@ -254,6 +256,9 @@ func spopCount(c *command.Context) error {
 		c.Set(0)
 		return nil
 	}
+	if err := c.ReserveReply(s.Share(int(min(count, int64(s.Len()))), s.Len())); err != nil {
+		return err
+	}
 	if size := s.Len(); count >= int64(size) {
 		c.Set(size)
 		for i := s.Iter(); i.Next(); {
@@ -334,12 +339,16 @@ func cmdSRANDMEMBER(c *command.Context) error {
 	case count < 0:
 		c.Array(int(-count))
 		for range -count {
-			if c.Elem(s.Random()); len(c.W.Out) > c.Server.MaxReply {
-				return command.ErrOutOfRange
+			c.Elem(s.Random())
+			if err := c.RepeatedElement(); err != nil {
+				return err
 			}
 		}
 	default:
 		n := int(min(count, int64(s.Len())))
+		if err := c.ReserveReply(s.Share(n, s.Len())); err != nil {
+			return err
+		}
 		c.Array(n)
 		s.Distinct(n, func(m pack.Elem) { c.Elem(m) })
 	}
@@ -370,7 +379,10 @@ func cmdSSCAN(c *command.Context) error {
 	if sc.Err != nil {
 		return sc.Err
 	}
-	n, found := 0, c.W.Scratch[:0]
+	if err := c.ReserveReply(s.Share(min(int(o.Count), s.Len()), s.Len())); err != nil {
+		return err
+	}
+	n, mark := 0, len(c.W.Out)
 	var digits [24]byte
 	cursor = s.Scan(cursor, o.Count, func(m pack.Elem) {
 		text := m.Text
@@ -379,13 +391,9 @@ func cmdSSCAN(c *command.Context) error {
 		}
 		if o.Matches(text) {
 			n++
-			found = resp.AppendBulk(found, text)
+			c.Bulk(text)
 		}
 	})
-	c.Array(2)
-	c.BulkString(strconv.FormatUint(cursor, 10))
-	c.Array(n)
-	c.W.Out = append(c.W.Out, found...)
-	c.KeepScratch(found)
+	c.ScanAt(mark, n, strconv.FormatUint(cursor, 10))
 	return nil
 }

@@ -91,10 +91,11 @@ func cmdSINTER(c *command.Context) error {
 	eachShared(bySize(sets), func(i *value.SetIter) bool {
 		c.Elem(i.Elem)
 		n++
-		return true
+		err = c.ReserveReply(0)
+		return err == nil
 	})
 	closeSet(c, mark, n)
-	return nil
+	return err
 }
 
 // SINTERCARD numkeys key [key …] [LIMIT limit]
@@ -220,6 +221,9 @@ func cmdSUNION(c *command.Context) error {
 			}
 			c.Elem(i.Elem)
 			n++
+			if err := c.ReserveReply(0); err != nil {
+				return err
+			}
 		}
 	}
 	closeSet(c, mark, n)
@@ -230,6 +234,18 @@ func cmdSUNION(c *command.Context) error {
 const fewSets = 4
 
 func unionOfMany(c *command.Context, sets []value.Set) error {
+	var size int64
+	for i := range sets {
+		size += setBound(c, i, &sets[i])
+	}
+	done, err := c.ReserveDraft(size)
+	if err != nil {
+		return err
+	}
+	defer done()
+	if err := c.ReserveReply(size / 2); err != nil {
+		return err
+	}
 	d := value.NewDraft(c.Tx, c.Server.Limits, value.SetInts)
 	defer d.Free()
 	if err := unionTo(&d, sets); err != nil {
@@ -298,10 +314,11 @@ func cmdSDIFF(c *command.Context) error {
 	eachLeft(sets, func(i *value.SetIter) bool {
 		c.Elem(i.Elem)
 		n++
-		return true
+		err = c.ReserveReply(0)
+		return err == nil
 	})
 	closeSet(c, mark, n)
-	return nil
+	return err
 }
 
 // SDIFFSTORE destination key [key …]

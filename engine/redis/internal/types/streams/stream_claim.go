@@ -116,6 +116,9 @@ func (m *claim) take(c *command.Context, p parties, n stream.Nack) error {
 
 // XCLAIM key group consumer min-idle-time id [id …] [IDLE ms] [TIME unix-ms] [RETRYCOUNT count] [FORCE] [JUSTID] [LASTID id]
 func cmdXCLAIM(c *command.Context) error {
+	if err := c.AwaitTurn(); err != nil {
+		return err
+	}
 	s, err := readStream(c, 0)
 	if err != nil {
 		return err
@@ -220,6 +223,9 @@ func autoclaimArgs(c *command.Context, m *claim) (start stream.ID, count int64, 
 
 // XAUTOCLAIM key group consumer min-idle-time start [COUNT count] [JUSTID]
 func cmdXAUTOCLAIM(c *command.Context) error {
+	if err := c.AwaitTurn(); err != nil {
+		return err
+	}
 	m := claim{retry: -1, time: c.Tx.Now()}
 	start, count, err := autoclaimArgs(c, &m)
 	if err != nil {

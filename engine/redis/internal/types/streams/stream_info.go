@@ -160,8 +160,7 @@ func cmdXINFOSTREAM(c *command.Context) error {
 		infoProducers(c, &s)
 	}
 	if full {
-		infoFull(c, &s, count)
-		return nil
+		return infoFull(c, &s, count)
 	}
 	infoNumber(c, "groups", int64(s.Groups()))
 	infoEdge(c, &s, "first-entry", false)
@@ -198,9 +197,11 @@ func infoEdge(c *command.Context, s *value.Stream, field string, last bool) {
 }
 
 // infoFull are the fields of a full description, with up to count of everything.
-func infoFull(c *command.Context, s *value.Stream, count int64) {
+func infoFull(c *command.Context, s *value.Stream, count int64) error {
 	c.BulkString("entries")
-	streamRange(c, s, stream.ID{}, stream.MaxID, count, false)
+	if err := streamRange(c, s, stream.ID{}, stream.MaxID, count, false); err != nil {
+		return err
+	}
 	c.BulkString("groups")
 	c.Array(s.Groups())
 	for i := range s.Groups() {
@@ -227,7 +228,11 @@ func infoFull(c *command.Context, s *value.Stream, count int64) {
 			infoNumber(c, "pel-count", int64(p.Len()))
 			infoPending(c, &p, count, false)
 		}
+		if err := c.ReserveReply(0); err != nil {
+			return err
+		}
 	}
+	return nil
 }
 
 // infoPending is the field of the pending entries, with their consumers if owners.

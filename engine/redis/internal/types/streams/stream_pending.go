@@ -102,9 +102,15 @@ func cmdXPENDING(c *command.Context) error {
 		}
 		p = who.Pending()
 	}
+	if err := c.ReserveReply(pendingBytes * min(a.count, int64(p.Len()))); err != nil {
+		return err
+	}
 	pendingRange(c, &p, &a)
 	return nil
 }
+
+// pendingBytes is about the length of a pending entry in a reply.
+const pendingBytes = 64
 
 // pendingSummary replies how many there are, from which id to which, and of whom.
 func pendingSummary(c *command.Context, g stream.Group, p *stream.Pending) {

@@ -23,15 +23,19 @@ func streamEntry(c *command.Context, w *stream.Walk) {
 }
 
 // streamRange replies the entries of a range, at most count of them unless that is 0.
-func streamRange(c *command.Context, s *value.Stream, start, end stream.ID, count int64, rev bool) {
+func streamRange(c *command.Context, s *value.Stream, start, end stream.ID, count int64, rev bool) error {
 	mark, n := c.OpenArray(), 0
 	for w := s.Walk(start, end, rev); w.Next(); {
 		streamEntry(c, &w)
+		if err := c.ReserveReply(0); err != nil {
+			return err
+		}
 		if n++; int64(n) == count {
 			break
 		}
 	}
 	c.CloseArray(mark, n)
+	return nil
 }
 
 // streamOne replies the entry of an id without an array around it; false if it is not there.
@@ -41,6 +45,7 @@ func streamOne(c *command.Context, s *value.Stream, id stream.ID) bool {
 		return false
 	}
 	streamEntry(c, &w)
+	c.ReplyGrew()
 	return true
 }
 
@@ -79,7 +84,7 @@ func xrange(c *command.Context, from, to []byte, rev bool) error {
 	case count == 0:
 		c.NullArray()
 	default:
-		streamRange(c, &s, start, end, max(count, 0), rev)
+		return streamRange(c, &s, start, end, max(count, 0), rev)
 	}
 	return nil
 }
@@ -253,7 +258,10 @@ func cmdXREAD(c *command.Context) error {
 		from := len(c.W.Out)
 		readKey(c, a.keys[i])
 		start, _ := id.Next()
-		if streamRange(c, &s, start, stream.MaxID, a.count, false); r.Over(c, a.keys, i, from) {
+		if err := streamRange(c, &s, start, stream.MaxID, a.count, false); err != nil {
+			return err
+		}
+		if r.Over(c, a.keys, i, from) {
 			return command.ErrReplyTooLong
 		}
 	}

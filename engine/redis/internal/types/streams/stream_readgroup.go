@@ -41,6 +41,9 @@ func cmdXREADGROUP(c *command.Context) error {
 		}
 		after = append(after, id)
 	}
+	if err := c.AwaitTurn(); err != nil {
+		return err
+	}
 	c.Tell()
 	mark, n := startRead(c), 0
 	for i, id := range after {
@@ -105,6 +108,7 @@ func handOut(c *command.Context, a *readArgs, s *value.Stream, i int, after stre
 	for w := s.Walk(start, stream.MaxID, false); (a.count == 0 || int64(n) < a.count) && w.Next(); {
 		from := len(c.W.Out)
 		streamEntry(c, &w)
+		c.ReplyGrew()
 		if a.claims {
 			deliveries(c, from, 0, 0)
 		}

@@ -65,6 +65,9 @@ func cmdLCS(c *command.Context) error {
 	if cells > c.Server.MaxBulk.Int()/4 || tooLong(c, cells*4, 0) {
 		return command.ReplyError("ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len")
 	}
+	if err := c.Reserve(4 * cells); err != nil {
+		return err
+	}
 	lengths := lcsTable(x, y)
 	total := int64(lengths[len(lengths)-1])
 	switch {

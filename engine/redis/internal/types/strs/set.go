@@ -149,10 +149,10 @@ func cmdSET(c *command.Context) error {
 			if old, err = ReadString(c, 0); err != nil {
 				return err
 			}
-			if old.Ok() {
-				c.Bulk(old.Value())
-			} else {
+			if !old.Ok() {
 				c.Null()
+			} else if err := c.Value(old.Value()); err != nil {
+				return err
 			}
 		case cond.given:
 			if old, err = FindString(c, 0); err != nil {
@@ -314,7 +314,9 @@ func cmdGETEX(c *command.Context) error {
 	if err != nil {
 		return err
 	}
-	c.Bulk(it.Value())
+	if err := c.Value(it.Value()); err != nil {
+		return err
+	}
 	switch {
 	case x.value != nil:
 		return c.ExpireAt(at)

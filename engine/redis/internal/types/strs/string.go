@@ -53,7 +53,7 @@ func commands() []*command.Row {
 		{Name: "setnx", Arity: 3, Flags: command.Write | command.DenyOOM | command.Fast | command.HeaderOnly, Cats: command.CatString, Keys: command.OneKey(command.OW | command.Inserts), Run: cmdSETNX,
 			Group: "string", Since: "1.0.0", Syntax: "key:key0 value", Cost: "O(1)", Sum: "Sets a value if its key does not exist."},
 		{Name: "setrange", Arity: 4, Flags: command.Write | command.DenyOOM, Cats: command.CatString, Keys: command.OneKey(command.RW | command.Updates), Run: cmdSETRANGE, Grows: setrangeGrowth,
-			Group: "string", Since: "2.2.0", Syntax: "key:key0 offset:int value", Cost: "O(M), M being the length of the value after the change if it grows, else of the part written",
+			Group: "string", Since: "2.2.0", Syntax: "key:key0 offset:int value", Cost: "O(M) amortized, M being the number of bytes written or added",
 			Sum: "Overwrites part of a value, zero-padding it if needed."},
 		{Name: "strlen", Arity: 2, Flags: command.ReadOnly | command.Fast, Cats: command.CatString, Keys: command.OneKey(command.RO), Run: cmdSTRLEN,
 			Group: "string", Since: "2.2.0", Syntax: "key:key0", Cost: "O(1)", Sum: "Returns the length of a value."},
@@ -100,10 +100,9 @@ func cmdGET(c *command.Context) error {
 		return err
 	}
 	if it.Ok() {
-		c.OnlyBulk(it.Value())
-	} else {
-		c.Null()
+		return c.OnlyBulk(it.Value())
 	}
+	c.Null()
 	return nil
 }
 
@@ -117,7 +116,9 @@ func cmdGETDEL(c *command.Context) error {
 		c.Null()
 		return nil
 	}
-	c.Bulk(it.Value())
+	if err := c.Value(it.Value()); err != nil {
+		return err
+	}
 	c.DeleteFirst()
 	return nil
 }
@@ -143,10 +144,10 @@ func cmdGETSET(c *command.Context) error {
 	if err != nil {
 		return err
 	}
-	if it.Ok() {
-		c.Bulk(it.Value())
-	} else {
+	if !it.Ok() {
 		c.Null()
+	} else if err := c.Value(it.Value()); err != nil {
+		return err
 	}
 	if c.Tx.Journalling() {
 		c.Record([]byte("SET"), c.Args[1], c.Args[2])
@@ -160,10 +161,10 @@ func cmdMGET(c *command.Context) error {
 	c.Array(len(c.Keys))
 	for i := range c.Keys {
 		mark := len(c.W.Out)
-		if it := c.Read(i); it.Ok() && it.Type() == core.String {
-			c.Bulk(it.Value())
-		} else {
+		if it := c.Read(i); !it.Ok() || it.Type() != core.String {
 			c.Null()
+		} else if err := c.Value(it.Value()); err != nil {
+			return err
 		}
 		if r.Over(c, c.Args[1:], i, mark) {
 			return command.ErrReplyTooLong
@@ -360,8 +361,7 @@ func cmdGETRANGE(c *command.Context) error {
 	if it.Ok() {
 		v = it.Value()
 	}
-	c.OnlyBulk(part(v, start, end))
-	return nil
+	return c.OnlyBulk(part(v, start, end))
 }
 
 // part cuts v from start to end, both included and counted from the end when negative.

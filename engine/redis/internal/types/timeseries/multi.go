@@ -205,6 +205,9 @@ func cmdMGET(c *command.Context) error {
 		openEntry(c, found[i].key.Name, 2)
 		labels.reply(c, found[i].Labels())
 		found[i].replyLast(c, latest)
+		if err := c.ReserveReply(0); err != nil {
+			return err
+		}
 	}
 	return err
 }
@@ -278,14 +281,16 @@ func readRanges(c *command.Context, reverse bool) error {
 	for _, k := range r.Kinds {
 		aggregators = append(aggregators, []byte(kindNames[k]))
 	}
-	start := len(c.W.Out)
 	r.Reverse = reverse
+	if err := r.checkEmpty(c, found); err != nil {
+		return err
+	}
 	openPairs(c, len(found))
 	for i := range found {
 		openEntry(c, found[i].key.Name, 2+command.FlagOf(c.V3))
 		r.labels.reply(c, found[i].Labels())
 		replyNote(c, "aggregators", aggregators...)
-		if err := found[i].replyRange(c, &r.request, start); err != nil {
+		if err := found[i].replyRange(c, &r.request); err != nil {
 			return err
 		}
 	}
@@ -311,16 +316,20 @@ func (r *multiRequest) replyGroups(c *command.Context, found []handle, reverse b
 			groups[string(value)] = append(groups[string(value)], &found[i])
 		}
 	}
-	reducer, room := []byte(kindNames[r.reducer]), c.Server.MaxReply/16 // for buckets, of which EMPTY can make any number
+	if err := r.reserveGroups(c, groups); err != nil {
+		return err
+	}
+	reducer := []byte(kindNames[r.reducer])
 	openPairs(c, len(groups))
 	for _, value := range slices.Sorted(maps.Keys(groups)) {
 		var sources [][]byte
 		var samples []series.Sample
 		for _, h := range groups[value] {
 			sources = append(sources, h.key.Name)
-			if samples = r.collect(samples, h, h.pending(c, r.latest), &room); room < 0 {
-				return command.ErrReplyTooLong
-			}
+			r.each(c, h, func(list []series.Sample) bool {
+				samples = append(samples, list...)
+				return true
+			})
 		}
 		if samples = series.Reduce(samples, r.reducer); reverse {
 			slices.Reverse(samples)
@@ -334,25 +343,57 @@ func (r *multiRequest) replyGroups(c *command.Context, found []handle, reverse b
 		replyNote(c, "reducers", reducer)
 		replyNote(c, "sources", sources...)
 		samples = samples[:min(int64(len(samples)), r.count)]
+		if err := c.ReserveReply(2 * sampleBytes * int64(len(samples))); err != nil {
+			return err
+		}
 		c.Array(len(samples))
 		replySamples(c, samples)
 	}
 	return nil
 }
 
-// collect appends the result for one series. With EMPTY, it counts the buckets against room.
-func (r *multiRequest) collect(out []series.Sample, h *handle, pending *series.Sample, room *int) []series.Sample {
-	if len(r.Kinds) == 0 {
-		r.Select(&h.Series, pending, func(list []series.Sample) bool {
-			out = append(out, list...)
-			return true
-		})
-		return out
+// sampleBytes is the size of a series.Sample.
+const sampleBytes = 16
+
+// reserveGroups reserves for the samples of the largest group. It counts them first only with EMPTY, which can make any
+// number of buckets.
+func (r *multiRequest) reserveGroups(c *command.Context, groups map[string][]*handle) error {
+	room, largest := int64(c.Server.MaxReply/sampleBytes), int64(0)
+	for _, group := range groups {
+		n := int64(0)
+		for _, h := range group {
+			if !r.Empty {
+				n += r.mostSamples(h)
+				continue
+			}
+			r.each(c, h, func(list []series.Sample) bool {
+				n, room = n+int64(len(list)), room-int64(len(list))
+				return room >= 0
+			})
+			if room < 0 {
+				return command.ErrReplyTooLong
+			}
+		}
+		largest = max(largest, n)
 	}
+	return c.Reserve(2 * sampleBytes * largest) // the slice grows
+}
+
+// mostSamples bounds the length of the result for one series, without EMPTY.
+func (r *multiRequest) mostSamples(h *handle) int64 {
+	return min(int64(h.Count()), max(r.To-r.From, 0)/max(r.Duration, 1)) + 2
+}
+
+// each passes the result for one series to yield, in batches, until it returns false.
+func (r *multiRequest) each(c *command.Context, h *handle, yield func([]series.Sample) bool) {
+	pending := h.pending(c, r.latest)
+	if len(r.Kinds) == 0 {
+		r.Select(&h.Series, pending, yield)
+		return
+	}
+	var bucket [1]series.Sample
 	r.Aggregate(&h.Series, pending, func(t int64, values []float64) bool {
-		out = append(out, series.Sample{Time: t, Value: values[0]})
-		*room -= command.FlagOf(r.Empty)
-		return *room >= 0
+		bucket[0] = series.Sample{Time: t, Value: values[0]}
+		return yield(bucket[:])
 	})
-	return out
 }

@@ -86,29 +86,56 @@ func readRange(c *command.Context, reverse bool) error {
 	if r.Reverse = reverse; bad != nil {
 		return bad
 	}
-	return h.replyRange(c, &r, len(c.W.Out))
+	if err := r.checkEmpty(c, []handle{h}); err != nil {
+		return err
+	}
+	return h.replyRange(c, &r)
 }
 
-// replyRange replies with the result of a query. The command's reply has begun at start.
-func (h *handle) replyRange(c *command.Context, r *request, start int) (err error) {
+// checkEmpty refuses a query whose empty buckets would make the reply too long, before it takes any memory. Two
+// samples can be 2^63 buckets apart.
+func (r *request) checkEmpty(c *command.Context, found []handle) error {
+	if !r.Empty || len(r.Kinds) == 0 {
+		return nil
+	}
+	size, bucket := 0, make([]byte, 0, 64)
+	for i := range found {
+		n := int64(0)
+		r.Aggregate(&found[i].Series, found[i].pending(c, r.latest), func(t int64, values []float64) bool {
+			bucket = appendBucket(bucket[:0], c.V3, t, values)
+			size, n = size+len(bucket), n+1
+			return n < r.count && size <= c.Server.MaxReply
+		})
+		if size > c.Server.MaxReply {
+			return command.ErrReplyTooLong
+		}
+	}
+	return c.ReserveReply(int64(size))
+}
+
+func appendBucket(out []byte, v3 bool, t int64, values []float64) []byte {
+	out = resp.AppendInt(resp.AppendArray(out, 1+len(values)), t)
+	for _, v := range values {
+		out = appendValue(out, v3, v)
+	}
+	return out
+}
+
+// replyRange replies with the result of a query.
+func (h *handle) replyRange(c *command.Context, r *request) (err error) {
 	mark, n := c.OpenArray(), int64(0)
 	if len(r.Kinds) == 0 {
 		r.Select(&h.Series, h.pending(c, r.latest), func(list []series.Sample) bool {
 			list = list[:min(int64(len(list)), r.count-n)]
 			replySamples(c, list)
 			n += int64(len(list))
-			return n < r.count
+			err = c.ReserveReply(0)
+			return n < r.count && err == nil
 		})
 	} else {
 		r.Aggregate(&h.Series, h.pending(c, r.latest), func(t int64, values []float64) bool {
-			c.Array(1 + len(values))
-			c.Integer(t)
-			for _, v := range values {
-				c.W.Out = appendValue(c.W.Out, c.V3, v)
-			}
-			if n++; r.Empty && len(c.W.Out)-start > c.Server.MaxReply { // two samples can be 2^63 buckets apart
-				err = command.ErrReplyTooLong
-			}
+			c.W.Out = appendBucket(c.W.Out, c.V3, t, values)
+			n, err = n+1, c.ReserveReply(0)
 			return n < r.count && err == nil
 		})
 	}

@@ -178,7 +178,7 @@ func cmdVRANDMEMBER(c *command.Context) error {
 	case count < 0:
 		return replyRepeated(c, &s, count)
 	default:
-		replyDistinct(c, &s, int(min(count, int64(n))))
+		return replyDistinct(c, &s, int(min(count, int64(n))))
 	}
 	return nil
 }
@@ -190,15 +190,16 @@ func replyRepeated(c *command.Context, s *set, count int64) error {
 	}
 	c.Array(int(-count))
 	for range -count {
-		if c.Bulk(s.name(s.at(rand.Uint32N(uint32(s.graph.Len()))))); len(c.W.Out) > c.Server.MaxReply {
-			return command.ErrOutOfRange
+		c.Bulk(s.name(s.at(rand.Uint32N(uint32(s.graph.Len())))))
+		if err := c.RepeatedElement(); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
 // replyDistinct replies count different elements. It is Floyd's sampling algorithm, unless all are wanted.
-func replyDistinct(c *command.Context, s *set, count int) {
+func replyDistinct(c *command.Context, s *set, count int) error {
 	c.Array(count)
 	n, taken := s.graph.Len(), map[uint32]bool{}
 	for last := uint32(n - count); last < uint32(n); last++ {
@@ -210,7 +211,11 @@ func replyDistinct(c *command.Context, s *set, count int) {
 			taken[slot] = true
 		}
 		c.Bulk(s.name(s.at(slot)))
+		if err := c.ReserveReply(0); err != nil {
+			return err
+		}
 	}
+	return nil
 }
 
 // validBound accepts -, +, and a name after [ or (.
@@ -257,6 +262,9 @@ func cmdVRANGE(c *command.Context) error {
 	for range n {
 		e, _, _ := s.names.Ascend(&cursor)
 		c.Bulk(s.name(e))
+		if err := c.ReserveReply(0); err != nil {
+			return err
+		}
 	}
 	return nil
 }

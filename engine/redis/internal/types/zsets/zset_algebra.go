@@ -73,6 +73,7 @@ func (a aggregation) score(in *input, score float64) float64 {
 type input struct {
 	value.Source
 	weight float64
+	bound  int64 // see sortedBound
 }
 
 // algebra is an operation's arguments.
@@ -99,11 +100,14 @@ func (x *algebra) parse(c *command.Context, args [][]byte) error {
 	x.inputs = make([]input, n)
 	from := len(c.Keys) - int(n)
 	for i := range x.inputs {
-		src, ok := value.OpenSource(value.At(c.Tx, c.Server.Limits, c.DB, c.Keys[from+i], c.Read(from+i)))
+		it := c.Read(from + i)
+		src, ok := value.OpenSource(value.At(c.Tx, c.Server.Limits, c.DB, c.Keys[from+i], it))
 		if !ok {
 			return command.ErrWrongType
 		}
-		x.inputs[i] = input{src, 1}
+		if x.inputs[i] = (input{Source: src, weight: 1}); it.Ok() {
+			x.inputs[i].bound = sortedBound(it, x.inputs[i].Len())
+		}
 	}
 	s := command.Scanner{Args: args[1+n:]}
 	for s.More() {
@@ -247,6 +251,15 @@ func zalgebra(c *command.Context, op command.Operation) error {
 	if err := x.parse(c, c.Args[1:]); err != nil {
 		return err
 	}
+	size := x.bound()
+	done, err := c.ReserveDraft(size)
+	if err != nil {
+		return err
+	}
+	defer done()
+	if err := c.ReserveReply(size / 2); err != nil {
+		return err
+	}
 	d, ok := x.run(c)
 	z, err := Result(c, &d, ok)
 	if err != nil {
@@ -300,7 +313,7 @@ func zalgebraStore(c *command.Context, op command.Operation) error {
 	if err := x.parse(c, c.Args[2:]); err != nil {
 		return err
 	}
-	if err := x.room(c); err != nil {
+	if err := c.Room(x.bound()); err != nil {
 		return err
 	}
 	d, ok := x.run(c)
@@ -313,25 +326,17 @@ func zalgebraStore(c *command.Context, op command.Operation) error {
 	return nil
 }
 
-// room asks for what the result can take. The inputs are still in the order of the keys.
-func (x *algebra) room(c *command.Context) error {
-	if !c.Limited() {
-		return nil
-	}
-	need, from := int64(0), len(c.Keys)-len(x.inputs)
-	for i := range x.inputs {
-		n := int64(0)
-		if it := c.Tx.Find(c.DB, c.Keys[from+i]); it.Ok() {
-			n = sortedBound(it, x.inputs[i].Len())
-		}
+// bound is at most what the result takes.
+func (x *algebra) bound() (need int64) {
+	for i, in := range x.inputs {
 		switch {
 		case x.op == command.Unite:
-			need += n
-		case i == 0 || x.op == command.Intersect && n < need:
-			need = n
+			need += in.bound
+		case i == 0 || x.op == command.Intersect && in.bound < need:
+			need = in.bound
 		}
 	}
-	return c.Room(need)
+	return need
 }
 
 // storeDraft makes a draft the value of the first key and replies with its size; ok tells that it is complete. An empty one deletes the key.

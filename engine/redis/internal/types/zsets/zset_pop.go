@@ -59,6 +59,9 @@ func zpop(c *command.Context, highest bool) error {
 func popEnd(c *command.Context, k int, z *value.SortedSet, highest bool, count int64, nested bool) error {
 	size := z.Len()
 	n := int(min(count, int64(size)))
+	if err := c.ReserveReply(z.Share(n, size)); err != nil {
+		return err
+	}
 	s := value.Span{From: 0, To: n}
 	w := z.From(0, false)
 	if highest {
@@ -188,6 +191,9 @@ func cmdZRANDMEMBER(c *command.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := c.ReserveReply(z.Share(int(max(min(count, int64(z.Len())), 0)), z.Len())); err != nil {
+		return err
+	}
 	switch size := int64(z.Len()); {
 	case size == 0 || count == 0:
 		c.Array(0)
@@ -232,8 +238,8 @@ func randomAgain(c *command.Context, z *value.SortedSet, count int64, withScores
 	scoredHead(c, int(count), withScores)
 	for range count {
 		scoredOne(c, z, rand.IntN(z.Len()), withScores)
-		if len(c.W.Out) > c.Server.MaxReply {
-			return command.ErrOutOfRange
+		if err := c.RepeatedElement(); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -291,21 +297,20 @@ func cmdZSCAN(c *command.Context) error {
 	if s.Err != nil {
 		return s.Err
 	}
-	n, pairs := 0, c.W.Scratch[:0]
+	if err := c.ReserveReply(z.Share(min(int(o.Count), z.Len()), z.Len())); err != nil {
+		return err
+	}
+	n, mark := 0, len(c.W.Out)
 	cursor = z.Scan(cursor, o.Count, func(member, score []byte) {
 		if o.Matches(member) {
 			n++
-			pairs = resp.AppendBulk(pairs, member)
+			c.Bulk(member)
 			if scores {
 				n++
-				pairs = resp.AppendBulk(pairs, score)
+				c.Bulk(score)
 			}
 		}
 	})
-	c.Array(2)
-	c.BulkString(strconv.FormatUint(cursor, 10))
-	c.Array(n)
-	c.W.Out = append(c.W.Out, pairs...)
-	c.KeepScratch(pairs)
+	c.ScanAt(mark, n, strconv.FormatUint(cursor, 10))
 	return nil
 }

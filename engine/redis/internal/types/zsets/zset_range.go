@@ -278,6 +278,9 @@ func zrange(c *command.Context, q rangeQuery) error {
 		return err
 	}
 	s := q.span(&z)
+	if err := c.ReserveReply(z.Share(s.Len(), z.Len())); err != nil {
+		return err
+	}
 	w := q.walk(&z, s)
 	scored(c, &w, s.Len(), q.withScores, q.withScores && c.V3)
 	return nil
