@@ -6,7 +6,7 @@ vars:
   # Named so that a plain go build or go run leaves it out and is quick.
   PROFILE: '{{.ROOT_DIR}}/cmd/cachesrv/release.pgo'
   # Every package with unit tests. Those of ./engine/redis take the longest and often wait, so CI runs them in parallel with the rest.
-  UNIT: ./cmd/... ./config/... ./core/... ./engine/... ./service/...
+  UNIT: ./cmd/... ./config/... ./core/... ./engine/... ./internal/... ./service/...
   # Every build tag in the module; lint:platforms fails on a file whose tag is missing here.
   TAGS: arenadebug,campaign,chart,measure,profile,terraform
   # A command that prints the directories with files that TAGS exclude, which the linters check again without tags.
@@ -148,6 +148,11 @@ tasks:
       - >-
         seq "${CACHESRV_SEED:-1}" 500 $((${CACHESRV_SEED:-1} + 19999)) |
         xargs -P "$(nproc)" -I % env CACHESRV_SEED=% CACHESRV_SCHEDULES=500 bin/simulation.test -test.v
+
+  campaign:memory:
+    desc: Run every costly command from 16 clients against a nearly full server of 128 MB, and print the peak memory beside Valkey's (a short form is part of e2e)
+    deps: [install, build]
+    cmds: ['CACHESRV_BIN={{.BIN}} go test -tags=campaign -count=1 -v -timeout 30m ./e2e/memory']
 
   campaign:global:
     desc: Simulate a crash at every step of each operation of a global datastore, and 2,000 random schedules of requests and faults in three regions
