@@ -59,6 +59,11 @@ func (c *client) measure(name string, v *value, steps []step) (costs map[step]co
 
 // repeat returns the average cost of a step in µs.
 func (c *client) repeat(s step) (float64, error) {
+	if !s.linear { // the first run may convert or move the value, which would end the measurement at once
+		if _, err := c.run(s, 1); err != nil {
+			return 0, err
+		}
+	}
 	total, runs := time.Duration(0), 0
 	for times := 1; runs < mostRuns && total < mostCPU; times *= 4 {
 		if runs > 0 {
