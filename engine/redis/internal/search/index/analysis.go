@@ -48,9 +48,9 @@ var errTooManyWords = errors.New("the document has too many words")
 type termKind uint8
 
 const (
-	wordTerm     termKind = iota
-	derivedTerm           // a stem, sound or group of synonyms
-	presenceTerm          // the name of a field with IndexMissing that the document has
+	wordTerm     termKind = iota // or a sound or group of synonyms, with its prefix
+	stemTerm                     // without its prefix
+	presenceTerm                 // the name of a field with IndexMissing that the document has
 	tagTerm
 )
 
@@ -59,7 +59,7 @@ type analysis struct {
 	postings             []posting
 	length, maxFrequency float32 // of its words, each counted with the weight of its field
 
-	byText   [derivedTerm + 1]map[string]int // positions in postings
+	byText   [stemTerm + 1]map[string]int // positions in postings
 	position int
 }
 
@@ -86,7 +86,7 @@ func (a *analysis) release() {
 		a.postings[i].text, a.postings[i].term = "", nil
 	}
 	clear(a.byText[wordTerm])
-	clear(a.byText[derivedTerm])
+	clear(a.byText[stemTerm])
 	*a = analysis{postings: a.postings[:0], byText: a.byText}
 	analyses.Put(a)
 }
@@ -163,26 +163,31 @@ func (a *analysis) addWords(def *Definition, field int, language *text.Language,
 			a.addOccurrence(wordTerm, t.Word, f, weight)
 			if !f.Has(NoStem) && utf8.RuneCountInString(t.Word) >= minStemmed {
 				if stem := language.Stem(t.Word); stem != t.Word {
-					a.addOccurrence(derivedTerm, stem, f, stemWeight)
+					a.addOccurrence(stemTerm, stem, f, stemWeight)
 				}
 			}
 			for _, group := range def.Synonyms[t.Word] {
-				a.addOccurrence(derivedTerm, synonymPrefix+group, f, weight)
+				a.addOccurrence(wordTerm, synonymPrefix+group, f, weight)
 			}
 			if f.Has(Phonetic) {
 				if sound := soundOf(t.Word); sound != "" {
-					a.addOccurrence(derivedTerm, sound, f, weight)
+					a.addOccurrence(wordTerm, sound, f, weight)
 				}
 			}
 		}
 	}
 }
 
-// Sounds and groups of synonyms are kept among the stems, none of which has a capital letter.
+// Stems, sounds and groups of synonyms are kept among the words, where patterns find them too, as in Redis.
 const (
-	soundPrefix   = "P"
-	synonymPrefix = "S"
+	stemPrefix    = "+"
+	soundPrefix   = "<"
+	synonymPrefix = "~"
 )
+
+func isDerived(term string) bool {
+	return term != "" && strings.Contains(stemPrefix+soundPrefix+synonymPrefix, term[:1])
+}
 
 // soundOf returns the term of a word's phonetic code, or "".
 func soundOf(word string) string {

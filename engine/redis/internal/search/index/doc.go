@@ -18,6 +18,6 @@
 // of iterators (open.go, iterators.go), and returns the matching documents in the order of their IDs, or the best of
 // them (top.go). It holds the read lock for one slice of work at a time, and continues from its position.
 //
-// Index.mu guards the structures, and Index.keysMu the table of keys. They are taken in that order, after any lock of
+// Index.mu guards the structures, and keyTable.mu the table of keys. They are taken in that order, after any lock of
 // the store. Callers serialize the changes of one key.
 package index

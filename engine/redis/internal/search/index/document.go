@@ -21,8 +21,11 @@ const noDoc DocID = math.MaxUint64 >> 2
 type document struct {
 	id       DocID       // 0: the slot has no document
 	expireAt int64       // Unix ms; 0: never
-	terms    array[byte] // the IDs of its terms as varints, by which its postings are removed
+	record   array[byte] // the key, and the IDs of its terms as varints, by which its postings are removed
 
+	keyLength            uint32
+	sameHash             uint32 // see keyTable
+	bytes                uint32 // see BytesOf
 	score                float32
 	length, maxFrequency float32 // of its words, each counted with the weight of its field
 	fields               uint16  // of the definition that it was indexed with
@@ -39,7 +42,6 @@ type extras struct {
 
 // Estimates of heap memory in bytes.
 const (
-	keyBytes    = 64 // its entries in keys and slots, and the rounding of its text
 	textBytes   = 24 // the header and rounding of a sortable text that is not shared with a tag
 	extrasBytes = 96
 	mapBytes    = 256
@@ -62,11 +64,13 @@ func (x *Index) chargeExtras(e *extras, bytes int) {
 // undoes what it has done.
 func (x *Index) link(slot uint32, def *Definition, in *Input, a *analysis) bool {
 	doc := x.docs.extend(slot)
-	if doc == nil {
+	if doc == nil || !x.storeRecord(doc, in.Key, a) {
 		return false
 	}
 	x.lastID++
-	*doc = document{id: x.lastID, score: float32(in.Score), length: a.length, maxFrequency: a.maxFrequency, fields: uint16(len(def.Fields))}
+	*doc = document{id: x.lastID, record: doc.record, keyLength: uint32(len(in.Key)), score: float32(in.Score), length: a.length,
+		maxFrequency: a.maxFrequency, fields: uint16(len(def.Fields))}
+	x.linkKey(slot, doc)
 	x.setExpiry(doc, in.ExpireAt)
 	x.totalLength += float64(doc.length)
 	x.limits.include(limitsOf(1, doc))
@@ -97,20 +101,29 @@ func (x *Index) setExpiry(doc *document, at int64) {
 	doc.expireAt = at
 }
 
-func (x *Index) linkTerms(doc *document, a *analysis) bool {
-	ids := make([]byte, 0, 256)
+// storeRecord looks up the terms of a document, and stores their IDs with its key.
+func (x *Index) storeRecord(doc *document, key string, a *analysis) bool {
+	record := append(make([]byte, 0, 256), key...)
 	for i := range a.postings {
 		p := &a.postings[i]
-		p.term = x.intern(x.dictionary(p.kind, p.field), p.text)
-		ids = binary.AppendUvarint(ids, uint64(p.term.id))
+		if d := x.dictionary(p.kind, p.field); p.kind == stemTerm {
+			p.term = x.intern(d, stemPrefix+p.text)
+		} else {
+			p.term = x.intern(d, p.text)
+		}
+		record = binary.AppendUvarint(record, uint64(p.term.id))
 	}
-	if len(ids) > 0 && !doc.terms.move(&x.documentMemory, len(ids)) {
+	if !doc.record.move(&x.documentMemory, max(len(record), 1)) {
 		for _, p := range a.postings {
 			x.unused = append(x.unused, p.term)
 		}
 		return false
 	}
-	doc.terms.push(&x.documentMemory, ids...)
+	doc.record.push(&x.documentMemory, record...)
+	return true
+}
+
+func (x *Index) linkTerms(doc *document, a *analysis) bool {
 	for i := range a.postings {
 		p := &a.postings[i]
 		before := p.term.documents
@@ -191,13 +204,37 @@ func (t *term) has(newest DocID) bool {
 	return len(t.blocks) > 0 && t.blocks[len(t.blocks)-1].last == newest
 }
 
+// shareOf estimates the memory of a document that has just been linked. It shares a term with the others that have it.
+func (x *Index) shareOf(slot uint32, def *Definition, in *Input, a *analysis) int {
+	doc, pairBytes := x.docs.at(slot), sizeOf[pair](1)
+	n := sizeOf[document](1) + int(doc.record.cap) + keyBytes + pairBytes
+	for i := range a.postings {
+		p := &a.postings[i]
+		n += 3 + len(p.occurrences) + (termBytes+blockHeaderBytes+len(p.text))/int(p.term.documents)
+	}
+	for i := range def.Fields {
+		f := &def.Fields[i]
+		n += len(in.Fields[i].Numbers) * (pairBytes + 8)
+		if s := x.fields[i].text(slot); s != nil {
+			n += 8 + len(*s)
+		}
+		for _, v := range in.Fields[i].Vectors {
+			n += len(v.Data) + 8*f.Vector.M + 48 // its links and its label
+		}
+	}
+	if doc.hasExtras {
+		n += int(x.extras[slot].bytes)
+	}
+	return n
+}
+
 // unlink empties a slot, except for its vectors. It leaves the terms without documents in x.unused.
 func (x *Index) unlink(slot uint32) {
 	doc := x.docs.at(slot)
 	if doc == nil || doc.id == 0 {
 		return
 	}
-	for ids, offset := doc.terms.items(&x.documentMemory), 0; offset < len(ids); {
+	for ids, offset := doc.record.items(&x.documentMemory), int(doc.keyLength); offset < len(ids); {
 		var id uint64
 		id, offset = readVarint(ids, offset)
 		t := x.terms.items[id]
@@ -218,7 +255,8 @@ func (x *Index) unlink(slot uint32) {
 	x.ids.remove(pair{uint64(doc.id), uint64(slot)})
 	x.totalLength -= float64(doc.length)
 	x.setExpiry(doc, 0)
-	doc.terms.free(&x.documentMemory)
+	x.unlinkKey(slot, doc)
+	doc.record.free(&x.documentMemory)
 	*doc = document{}
 }
 

@@ -23,7 +23,7 @@ func (e *Explanation) Bytes() (n int) {
 
 // explainScore describes the score of the current document.
 func (m *Matches) explainScore() *Explanation {
-	doc, root := m.x.docs.at(m.docs.slot), m.root.match()
+	doc, root := m.x.docs.at(m.slot()), m.root.match()
 	e := &Explanation{Text: fmt.Sprintf("%s %.2f = ", Scorers[m.Scorer], m.score())}
 	switch m.Scorer {
 	case DocScore:
@@ -61,7 +61,7 @@ func (m *Matches) explainMatch(p *match, doc *document) (e Explanation) {
 		e.Text = "0.00: the clause does not rank, or does not match"
 	case termMatch:
 		e.Text = fmt.Sprintf("%.2f for %.64q: %s", score, p.reader.term.text, m.explainTerm(p.weight, p.reader.frequency(), p.reader.idf, doc))
-	case wildcardMatch, numberMatch:
+	case wildcardMatch, numberMatch, rangeMatch:
 		e.Text = fmt.Sprintf("%.2f for a clause without words: %s", score, m.explainTerm(p.weight, 1, m.constantIDF(p.kind), doc))
 	default:
 		operation := "sum"

@@ -31,14 +31,14 @@ func (x *Index) SaveGraphs() []byte {
 	if x.closed || size == 0 {
 		return nil
 	}
-	b := append(make([]byte, 0, size+int64(64*len(x.keys.items))), graphsVersion)
-	b = binary.AppendUvarint(b, uint64(len(x.slots)+len(x.reserved)))
+	b := append(make([]byte, 0, size+int64(64*len(x.slots.items))), graphsVersion)
+	b = binary.AppendUvarint(b, uint64(x.ids.len+len(x.reserved)))
 	appendKey := func(key string, id uint32) {
 		b = append(binary.AppendUvarint(binary.AppendUvarint(b, uint64(id)), uint64(len(key))), key...)
 	}
-	for slot, key := range x.keys.items {
+	for slot := range x.slots.items {
 		if doc := x.docs.at(uint32(slot)); doc != nil && doc.id != 0 {
-			appendKey(key, uint32(slot))
+			appendKey(view(x.key(uint32(slot))), uint32(slot))
 		}
 	}
 	for key, id := range x.reserved {
@@ -64,7 +64,7 @@ func (fx fieldIndex) hasGraph() bool {
 func (x *Index) LoadGraphs(b []byte) error {
 	x.mu.Lock()
 	defer x.unlock()
-	if len(b) == 0 || b[0] != graphsVersion || len(x.keys.items) > 0 {
+	if len(b) == 0 || b[0] != graphsVersion || len(x.slots.items) > 0 {
 		return errGraphs
 	}
 	b = b[1:]
@@ -85,7 +85,7 @@ func (x *Index) LoadGraphs(b []byte) error {
 		if _, twice := x.reserved[key]; twice {
 			return errGraphs
 		}
-		slots[id] = x.keys.take()
+		slots[id] = x.slots.take()
 		x.reserved[key], b = slots[id], b[size:]
 	}
 	for len(b) > 0 {

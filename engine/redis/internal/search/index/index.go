@@ -5,6 +5,7 @@ package index
 import (
 	"fmt"
 	"hash/crc32"
+	"math"
 	"sync"
 	"sync/atomic"
 
@@ -22,23 +23,22 @@ type Index struct {
 	def    atomic.Pointer[Definition]
 	memory *Memory
 
-	keysMu sync.RWMutex // guards slots, which is changed with mu held too
-	slots  map[string]uint32
+	keys keyTable
 
 	mu       sync.RWMutex
 	closed   bool
 	changes  uint64 // counts what invalidates the positions of iterators
 	lastID   DocID
-	keys     table[string]     // by slot
+	slots    table[struct{}]
 	reserved map[string]uint32 // keys that restored graphs refer to and that are not indexed yet, with their slots
 	docs     column[document]
 	extras   map[uint32]*extras // by slot
 	ids      tree               // the ID and slot of each document
 	fields   []fieldIndex
 
-	words, derived, presence *dictionary
-	terms                    table[*term]
-	unused                   []*term // to prune at the end of a change, which may give them documents again
+	words, presence *dictionary
+	terms           table[*term]
+	unused          []*term // to prune at the end of a change, which may give them documents again
 
 	pausedMu sync.Mutex            // guards paused among readers; a leaf
 	paused   map[*Matches]struct{} // the runs that have released the lock before their end
@@ -69,7 +69,7 @@ func New(def *Definition, memory *Memory) (*Index, error) {
 	if err != nil {
 		return nil, err
 	}
-	x := &Index{memory: memory, words: newSortedDictionary(), derived: &dictionary{}, presence: &dictionary{}, paused: map[*Matches]struct{}{}}
+	x := &Index{memory: memory, words: newSortedDictionary(), presence: &dictionary{}, paused: map[*Matches]struct{}{}}
 	x.postingMemory.arena, x.documentMemory.arena, x.columnMemory.arena = a, a, a
 	x.docs.memory, x.ids.memory = &x.documentMemory, &x.documentMemory
 	x.resetTables()
@@ -104,32 +104,37 @@ func (x *Index) Extend(def *Definition) error {
 
 func (x *Index) dictionary(kind termKind, field int) *dictionary {
 	switch kind {
-	case wordTerm:
+	case wordTerm, stemTerm:
 		return x.words
-	case derivedTerm:
-		return x.derived
 	case presenceTerm:
 		return x.presence
 	}
 	return x.fields[field].tags
 }
 
-// Close frees the index. Running queries fail with ErrClosed, and it must not be changed any more.
+// Close ends the use of the index, and takes its memory out of the count. Running queries fail with ErrClosed, and it
+// must not be changed any more. Free must follow.
 func (x *Index) Close() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if x.closed {
-		return
-	}
 	x.closed = true
+	x.keys.clear()
+	x.memory.Count(-x.counted, -x.countedHeap)
+	x.counted, x.countedHeap = 0, 0
+}
+
+// Free returns the blocks of a closed index to the arena, which takes about 0.1 s for a million documents.
+func (x *Index) Free() {
+	x.mu.Lock()
+	defer x.mu.Unlock()
 	for _, t := range x.terms.items {
 		for t != nil && len(t.blocks) > 0 {
 			t.dropBlock(&x.postingMemory, 0)
 		}
 	}
-	for slot := range x.keys.items {
+	for slot := range x.slots.items {
 		if doc := x.docs.at(uint32(slot)); doc != nil {
-			doc.terms.free(&x.documentMemory)
+			doc.record.free(&x.documentMemory)
 		}
 	}
 	for _, fx := range x.fields {
@@ -139,8 +144,6 @@ func (x *Index) Close() {
 	}
 	x.resetTables()
 	x.memory.arena.Tidy()
-	x.memory.Count(-x.counted, -x.countedHeap)
-	x.counted, x.countedHeap = 0, 0
 }
 
 // resetTables frees the structures that do not shrink with the number of documents.
@@ -155,9 +158,7 @@ func (x *Index) resetTables() {
 	x.docs.free()
 	x.ids.free()
 	x.extras, x.limits, x.bestScore, x.totalLength = map[uint32]*extras{}, noLimits, 0, 0
-	x.keysMu.Lock()
-	defer x.keysMu.Unlock()
-	x.slots = map[string]uint32{}
+	x.keys.clear()
 }
 
 // unlock ends a change, and reports the change of the memory in use.
@@ -171,7 +172,7 @@ func (x *Index) unlock() {
 		x.prune(t)
 	}
 	x.unused = nil
-	outside, heap := int64(0), indexBytes+x.words.bytes+x.derived.bytes+x.presence.bytes
+	outside, heap := int64(0), indexBytes+x.words.bytes+x.presence.bytes
 	for _, a := range [...]*account{&x.postingMemory, &x.documentMemory, &x.columnMemory} {
 		outside, heap = outside+a.inArena, heap+a.onHeap
 		if a.freedInArena > 16<<20 {
@@ -194,44 +195,15 @@ func (x *Index) unlock() {
 	}
 }
 
-// Has reports whether a key is indexed. It does not wait for the changes of other keys.
-func (x *Index) Has(key []byte) bool {
-	x.keysMu.RLock()
-	defer x.keysMu.RUnlock()
-	_, ok := x.slots[string(key)]
-	return ok
-}
-
-// IsCurrent reports whether a key has been indexed with all of the current fields.
-func (x *Index) IsCurrent(key []byte) bool {
-	x.mu.RLock()
-	defer x.mu.RUnlock()
-	slot, ok := x.slots[string(key)]
-	return ok && int(x.docs.at(slot).fields) == len(x.fields)
-}
-
 // SetExpiry changes when a key expires, and reports whether it is indexed.
 func (x *Index) SetExpiry(key []byte, at int64) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	slot, ok := x.slots[string(key)]
+	slot, ok := x.find(view(key))
 	if ok {
 		x.setExpiry(x.docs.at(slot), at)
 	}
 	return ok
-}
-
-// Keys returns all keys, including those that have expired.
-func (x *Index) Keys() []string {
-	x.mu.RLock()
-	defer x.mu.RUnlock()
-	keys := make([]string, 0, x.ids.len)
-	for leaf := range x.ids.leaves {
-		for _, p := range x.ids.pairs(leaf) {
-			keys = append(keys, x.keys.items[p.value])
-		}
-	}
-	return keys
 }
 
 // Put adds or replaces the document of a key. After an error the key is not in the index.
@@ -245,7 +217,7 @@ func (x *Index) Put(in *Input) error {
 	insertions := x.prepareVectors(in)
 	x.mu.Lock()
 	defer x.unlock()
-	slot, replaces := x.slots[in.Key]
+	slot, replaces := x.find(in.Key)
 	if replaces {
 		x.noteChange(slot, true)
 		x.unlink(slot)
@@ -258,45 +230,35 @@ func (x *Index) Put(in *Input) error {
 	}
 	if err != nil {
 		x.remove(slot)
+		return err
 	}
-	return err
+	x.docs.at(slot).bytes = uint32(min(x.shareOf(slot, def, in, a), math.MaxUint32))
+	return nil
 }
 
 func (x *Index) allocate(key string) uint32 {
-	slot, ok := x.reserved[key]
-	if ok {
+	if slot, ok := x.reserved[key]; ok {
 		delete(x.reserved, key)
-	} else {
-		slot = x.keys.take()
+		return slot
 	}
-	x.keys.items[slot] = key
-	x.documentMemory.onHeap += keyBytes + int64(len(key))
-	x.keysMu.Lock()
-	defer x.keysMu.Unlock()
-	x.slots[key] = slot
-	return slot
+	return x.slots.take()
 }
 
 // Remove removes the document of a key, if there is one.
 func (x *Index) Remove(key []byte) {
-	if !x.Has(key) {
+	if !x.mayHave(key) {
 		return
 	}
 	x.mu.Lock()
 	defer x.unlock()
-	if slot, ok := x.slots[string(key)]; ok {
+	if slot, ok := x.find(view(key)); ok {
 		x.remove(slot)
 	}
 }
 
 func (x *Index) remove(slot uint32) {
-	key := x.keys.items[slot]
 	x.noteChange(slot, false)
 	x.unlink(slot)
-	x.documentMemory.onHeap -= keyBytes + int64(len(key))
-	x.keysMu.Lock()
-	delete(x.slots, key)
-	x.keysMu.Unlock()
 	x.release(slot)
 }
 
@@ -307,7 +269,7 @@ func (x *Index) release(slot uint32) {
 			deleteVectors(vectors, slot, 0)
 		}
 	}
-	if x.keys.release(slot); len(x.keys.items) == 0 {
+	if x.slots.release(slot); len(x.slots.items) == 0 {
 		x.resetTables()
 	}
 }
@@ -321,12 +283,12 @@ func (x *Index) prepareVectors(in *Input) (list []vector.Insertion) {
 	for i := range in.Fields {
 		for n, v := range in.Fields[i].Vectors {
 			x.mu.RLock()
-			slot, ok := x.slots[in.Key]
+			slot, ok := x.find(in.Key)
 			if !ok {
 				slot, ok = x.reserved[in.Key]
 			}
 			if !ok {
-				slot = uint32(len(x.keys.items)) // has no vectors
+				slot = uint32(len(x.slots.items)) // has no vectors
 			}
 			list = append(list, x.fields[i].vectors.Prepare(label(slot, n), v, label(crc32.ChecksumIEEE([]byte(in.Key)), n)))
 			x.mu.RUnlock()
@@ -374,10 +336,10 @@ type Stats struct {
 func (x *Index) Stats() Stats {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
-	s := Stats{Documents: int64(x.ids.len), Terms: int64(len(x.words.byText) + len(x.derived.byText)), Records: x.postings,
+	s := Stats{Documents: int64(x.ids.len), Terms: int64(len(x.words.byText)), Records: x.postings,
 		Tokens: int64(x.totalLength), Writes: int64(x.lastID), Bytes: x.counted,
 		PostingBytes: x.postingMemory.bytes() - x.occurrenceBytes, TokenBytes: x.occurrenceBytes,
-		DocumentBytes: x.documentMemory.bytes() + x.columnMemory.bytes(), DictionaryBytes: x.words.bytes + x.derived.bytes}
+		DocumentBytes: x.documentMemory.bytes() + x.columnMemory.bytes(), DictionaryBytes: x.words.bytes}
 	for _, t := range x.presence.byText {
 		s.Records -= int64(t.documents)
 	}

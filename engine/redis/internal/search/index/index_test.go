@@ -160,6 +160,26 @@ func TestQueriesDuringWrites(t *testing.T) {
 	}
 }
 
+func TestKeysWithTheSameHash(t *testing.T) {
+	var keys []string
+	for i, seen := 0, map[uint32]string{}; keys == nil; i++ {
+		key := fmt.Sprint(i)
+		if other, ok := seen[hashOf(key)]; ok {
+			keys = []string{other, key}
+		}
+		seen[hashOf(key)] = key
+	}
+	for removed := range 2 {
+		f := newFixture(t, 0)
+		f.put(keys[0], record{})
+		f.put(keys[1], record{})
+		f.Remove([]byte(keys[removed]))
+		if f.Has([]byte(keys[removed])) || f.BytesOf([]byte(keys[1-removed])) < 100 || !slices.Equal(f.keys("*"), keys[1-removed:][:1]) {
+			t.Errorf("after the removal of %s, the index has %v", keys[removed], f.keys("*"))
+		}
+	}
+}
+
 func TestDeadline(t *testing.T) {
 	f, rnd := newFixture(t, 0), rand.New(rand.NewPCG(3, 4))
 	for i := range 50 {
@@ -272,6 +292,7 @@ func FuzzLoadGraphs(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		defer x.Free()
 		defer x.Close()
 		to := fixture{Index: x, t: t}
 		_ = to.LoadGraphs(b) // the index must be usable either way

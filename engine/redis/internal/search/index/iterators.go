@@ -35,7 +35,8 @@ type matchKind uint8
 const (
 	noMatch       matchKind = iota // a clause that does not rank, or an optional one that does not match
 	wildcardMatch                  // *
-	numberMatch                    // a range or radius
+	numberMatch                    // a narrow range
+	rangeMatch                     // a wide one, or a radius
 	termMatch
 	andMatch
 	orMatch
@@ -267,27 +268,29 @@ type union struct {
 	result   match
 	children []iterator
 	heap     []branch // the lowest key first
-	matching []int
+	matching []int32
 }
 
 // branch is where a child of a union stands. Its key is twice an ID below which the child has no match, plus 1 if the
 // child has accepted that ID.
 type branch struct {
 	key   DocID
-	child int
+	child int32
+	exact bool // the child returns only IDs that it would accept
 }
 
 func (u *union) rewind() {
 	for i, child := range u.children {
 		child.rewind()
-		u.heap[i] = branch{child: i}
+		r, isReader := child.(*reader)
+		u.heap[i] = branch{child: int32(i), exact: isReader && !r.masked}
 	}
 }
 
 func (u *union) seek(id DocID) DocID {
 	for h := u.heap; h[0].key <= 2*id; {
 		b := h[0]
-		if b.key = 2 * u.children[b.child].seek(id); b.key == 2*id {
+		if b.key = 2 * u.children[b.child].seek(id); b.exact || b.key == 2*id {
 			b.key++
 		}
 		i := 0
@@ -364,6 +367,7 @@ func (o *optional) match() *match {
 type docCursor struct {
 	ids  *tree
 	rest []pair // of the current leaf
+	last uint64 // its highest ID
 	slot uint32 // of the document that seek has returned
 }
 
@@ -372,20 +376,22 @@ func (c *docCursor) rewind() { c.rest = nil }
 // seek returns the first ID from id on that a document has.
 func (c *docCursor) seek(id DocID) DocID {
 	pairs, key := c.rest, uint64(id)
-	if len(pairs) == 0 || key > pairs[len(pairs)-1].key {
+	if len(pairs) > 0 && key <= pairs[0].key {
+		return DocID(pairs[0].key)
+	}
+	if len(pairs) == 0 || key > c.last {
 		leaf := c.ids.findLeaf(pair{key: key})
 		if leaf == len(c.ids.leaves) {
 			return noDoc
 		}
-		pairs = c.ids.pairs(leaf)
+		pairs, c.last = c.ids.pairs(leaf), c.ids.leaves[leaf].last.key
 	}
-	if key > pairs[0].key {
-		i := int(min(key-pairs[0].key, uint64(len(pairs)-1))) // where it is if no document has been removed in between
-		if pairs[i].key != key {
-			i = findPair(pairs[:i], pair{key: key})
-		}
-		pairs = pairs[i:]
+	// It is there if no document has been removed between it and the end of the leaf.
+	i := len(pairs) - 1 - int(min(c.last-key, uint64(len(pairs)-1)))
+	if pairs[i].key < key {
+		i += findPair(pairs[i:], pair{key: key})
 	}
+	pairs = pairs[i:]
 	c.rest, c.slot = pairs, uint32(pairs[0].value)
 	return DocID(pairs[0].key)
 }

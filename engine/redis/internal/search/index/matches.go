@@ -6,6 +6,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/RoaringBitmap/roaring/v2"
@@ -24,15 +25,16 @@ var (
 type Request struct {
 	Now      int64                   // Unix ms; documents and fields that have expired by then are left out
 	Deadline time.Time               // zero: none
-	Visible  func(key string) bool   // nil: all keys. It is called with the index locked
+	Visible  func(key string) bool   // nil: all keys. It is called with the index locked, and must not keep the key
 	Reserve  func(bytes int64) error // announces working memory, without the index's lock; nil: no limit
 
-	Columns []int // the fields, all of which KeepsValue, whose values the hits carry
-	Scored  bool  // the hits carry their scores
-	Explain bool  // and how those were computed
-	Profile bool  // Steps reports costs
-	Scorer  Scorer
-	Payload []byte // for Hamming
+	Columns     []int // the fields, all of which KeepsValue, whose values the hits carry
+	WithoutKeys bool  // Hit.Key is not needed
+	Scored      bool  // the hits carry their scores
+	Explain     bool  // and how those were computed
+	Profile     bool  // Steps reports costs
+	Scorer      Scorer
+	Payload     []byte // for Hamming
 }
 
 // Hit is a document that matches. It does not refer to the index.
@@ -63,10 +65,12 @@ type Matches struct {
 	plan *Plan
 	err  error // ends the current call
 
-	clause *clause
-	root   iterator // nil until the run is open
-	only   *idList  // if not nil, no other documents are tested
-	docs   docCursor
+	clause   *clause
+	root     iterator // nil until the run is open
+	only     *idList  // if not nil, no other documents are tested
+	docs     docCursor
+	current  DocID // the last hit
+	verified bool  // root accepts only IDs that a document has
 
 	// Writers read these, and change rewritten, while the run does not hold the lock.
 	next, horizon DocID // the documents from next to horizon are still to be tested
@@ -82,6 +86,7 @@ type Matches struct {
 	neighbors   []Hit // of KNN, that have not been returned
 	searched    bool  // for them
 	nearestCost cost
+	copies      strings.Builder
 	batch       []Hit
 	values      []expr.Value
 }
@@ -187,7 +192,7 @@ func (m *Matches) begin() bool {
 
 func (x *Index) idsOf(keys []string) (ids []DocID) {
 	for _, key := range keys {
-		if slot, ok := x.slots[key]; ok {
+		if slot, ok := x.find(key); ok {
 			ids = append(ids, x.docs.at(slot).id)
 		}
 	}
@@ -202,7 +207,7 @@ func (m *Matches) openRoot() bool {
 	m.root, m.stepWork, m.expansions = nil, 0, 0
 	c := m.resolve(m.plan.root)
 	if root := m.open(c, candidates); m.err == nil {
-		if m.root = root; m.clause == nil {
+		if m.root, m.verified = root, c.needsTerm(); m.clause == nil {
 			m.clause = c
 		}
 	}
@@ -250,7 +255,7 @@ func (m *Matches) reserve(bytes int64) bool {
 	return m.err == nil
 }
 
-// advance moves to the next hit, whose ID is then next-1 and whose slot is docs.slot.
+// advance moves to the next hit, which is then the current document.
 func (m *Matches) advance() bool {
 	for m.proceed(m.stepWork) {
 		id := m.next
@@ -281,6 +286,9 @@ func (m *Matches) test(id DocID) DocID {
 	if next := m.root.seek(id); next != id {
 		return next
 	}
+	if m.current = id; m.verified && m.x.timedKeys == 0 && m.Visible == nil {
+		return id
+	}
 	if next := m.docs.seek(id); next != id {
 		return next
 	}
@@ -289,10 +297,16 @@ func (m *Matches) test(id DocID) DocID {
 			return id + 1
 		}
 	}
-	if m.Visible != nil && !m.Visible(m.x.keys.items[m.docs.slot]) {
+	if m.Visible != nil && !m.Visible(view(m.x.key(m.docs.slot))) {
 		return id + 1
 	}
 	return id
+}
+
+// slot returns that of the current document. It is looked up only when it is needed, which costs a cache miss.
+func (m *Matches) slot() uint32 {
+	m.docs.seek(m.current)
+	return m.docs.slot
 }
 
 // openRewritten goes on with the keys that were written before their turn, and reports whether there are any.
@@ -315,30 +329,44 @@ func (m *Matches) width() int { return len(m.plan.yields) + len(m.Columns) }
 // value returns one of the current document's Hit.Values.
 func (m *Matches) value(i int) expr.Value {
 	if i >= len(m.plan.yields) {
-		return m.x.value(m.docs.slot, m.Columns[i-len(m.plan.yields)], m.Now)
+		return m.x.value(m.slot(), m.Columns[i-len(m.plan.yields)], m.Now)
 	}
 	n := m.plan.yields[i]
-	if d, ok := m.distance(n, m.docs.slot); ok && (n == m.plan.nearest || d <= float32(n.Max)) {
+	if d, ok := m.distance(n, m.slot()); ok && (n == m.plan.nearest || d <= float32(n.Max)) {
 		return expr.Num(float64(d))
 	}
 	return expr.Value{}
 }
 
 // describe fills a hit with the current document.
-func (m *Matches) describe(hit *Hit, id DocID) {
+func (m *Matches) describe(hit *Hit) {
 	if hit.Values == nil {
 		hit.Values = make([]expr.Value, m.width())
 	}
 	if m.Scored {
 		hit.Score = m.score()
 	}
-	hit.Key, hit.ID, hit.Payload = m.x.keys.items[m.docs.slot], id, m.x.payload(m.docs.slot)
+	if hit.ID, hit.Payload = m.current, m.x.payload(m.slot()); !m.WithoutKeys {
+		hit.Key = m.copyKey()
+	}
 	for i := range hit.Values {
 		hit.Values[i] = m.value(i)
 	}
 	if m.Explain {
 		hit.Explanation = m.explainScore()
 	}
+}
+
+// copyKey returns the key of the current document. Successive keys share an allocation.
+func (m *Matches) copyKey() string {
+	key := m.x.key(m.slot())
+	if len(key) > m.copies.Cap()-m.copies.Len() {
+		m.copies.Reset()
+		m.copies.Grow(max(len(key), 128))
+	}
+	start := m.copies.Len()
+	m.copies.Write(key)
+	return m.copies.String()[start:]
 }
 
 // Next returns up to n more hits in the order of their IDs, or for KNN nearest first. Without an error, fewer than n are
@@ -358,7 +386,7 @@ func (m *Matches) Next(n int) ([]Hit, error) {
 	for len(hits) < n && m.advance() {
 		values = slices.Grow(values, width)[:len(values)+width]
 		hits = append(hits, Hit{Values: values[len(values)-width : len(values) : len(values)]})
-		m.describe(&hits[len(hits)-1], m.next-1)
+		m.describe(&hits[len(hits)-1])
 	}
 	m.batch, m.values = hits, values
 	return hits, m.err
@@ -400,7 +428,7 @@ func (m *Matches) finish() { m.next, m.rewritten = m.horizon+1, nil }
 func (m *Matches) StillMatches(hit *Hit) (bool, error) {
 	x := m.x
 	x.mu.RLock()
-	slot, ok := x.slots[hit.Key]
+	slot, ok := x.find(hit.Key)
 	unchanged := ok && x.docs.at(slot).id == hit.ID
 	x.mu.RUnlock()
 	if !ok || unchanged {

@@ -313,7 +313,8 @@ func TestAgainstBruteForce(t *testing.T) {
 			t.Errorf("an empty index has %+v, and had %d bytes", s, empty)
 		}
 		m.change(300)
-		if m.Close(); m.bytes.Load() != 0 || m.memory.arena.Used() != 0 {
+		m.Close()
+		if m.Free(); m.bytes.Load() != 0 || m.memory.arena.Used() != 0 {
 			t.Errorf("%d bytes are still counted, and %d allocated", m.bytes.Load(), m.memory.arena.Used())
 		}
 	}

@@ -99,8 +99,8 @@ func (m *Matches) findNeighbors() {
 
 func (m *Matches) scanNearest(n *node, best *Ranking) {
 	for m.rewind(); m.advance(); {
-		if d, ok := m.distance(n, m.docs.slot); ok {
-			m.offer(best, expr.Num(float64(d)), m.next-1)
+		if d, ok := m.distance(n, m.slot()); ok {
+			m.offer(best, expr.Num(float64(d)))
 		}
 	}
 }
@@ -165,7 +165,7 @@ func (m *Matches) rankNeighbors(n *node, found []vector.Hit, best *Ranking) {
 		id := m.idOf(n, one.Label)
 		if hit := best.Offer(expr.Num(float64(one.Distance)), id); hit != nil {
 			m.visit(id)
-			m.describe(hit, id)
+			m.describe(hit)
 		}
 	}
 	m.reserve(int64(len(found)) * m.rankedBytes())

@@ -23,6 +23,17 @@ type clause struct {
 	cost     cost
 }
 
+// needsTerm reports whether every document of the clause is found in the postings of a term.
+func (c *clause) needsTerm() bool {
+	switch c.Kind {
+	case query.And:
+		return slices.ContainsFunc(c.children, (*clause).needsTerm)
+	case query.Or, query.Tags:
+		return !slices.ContainsFunc(c.children, func(child *clause) bool { return !child.needsTerm() })
+	}
+	return len(c.terms) > 0
+}
+
 // expansion is a term that a word or pattern stands for.
 type expansion struct {
 	*term
@@ -95,42 +106,49 @@ func (m *Matches) spans(n *node) (list []span) {
 
 // resolveTerms looks up a word, tag or pattern. As in Redis, the weight of a word does not extend to its stem.
 func (m *Matches) resolveTerms(c *clause) {
-	x, def := m.x, m.x.Definition()
-	d, weights := x.words, def.weights
+	d, def := m.x.words, m.x.Definition()
 	if c.field >= 0 {
-		d, weights = x.fields[c.field].tags, nil
+		d = m.x.fields[c.field].tags
 	}
-	add := func(t *term, fields fieldMask, weights []float32, weight float64) {
-		if t != nil && (c.field >= 0 || fields != fieldMask{}) {
-			c.terms, c.size = append(c.terms, expansion{t, fields, weights, weight}), c.size+int(t.documents)
+	add := func(t *term, fields fieldMask, weight float64) {
+		if t == nil || c.field < 0 && fields == (fieldMask{}) {
+			return
 		}
+		e := expansion{term: t, fields: fields, weight: weight}
+		if c.field < 0 && strings.HasPrefix(t.text, stemPrefix) {
+			e.weights = def.stemWeights
+		} else if c.field < 0 {
+			e.weights = def.weights
+		}
+		c.terms, c.size = append(c.terms, e), c.size+int(t.documents)
 	}
 	if c.Kind == query.Word {
-		add(d.byText[c.text], c.mask, weights, c.Weight)
+		add(d.byText[c.text], c.mask, c.Weight)
 	} else if prefix, match := c.matcher(m.plan.options.MinPrefix); match != nil {
 		left := min(m.plan.options.MaxExpansions, maxTerms-m.expansions)
+		onlyWords := c.field < 0 && c.Kind != query.Fuzzy && def.textMask(SuffixTrie) != def.indexedText
 		m.eachTerm(d, prefix, func(t *term) bool {
-			if t.text == "" || !match(t.text) {
+			if t.text == "" || !match(t.text) || onlyWords && isDerived(t.text) {
 				return true
 			}
 			if len(c.terms) == left {
 				m.Truncated = true
 				return false
 			}
-			add(t, c.mask, weights, 1)
+			add(t, c.mask, 1)
 			return true
 		})
 	}
 	for _, group := range c.synonyms {
-		add(x.derived.byText[synonymPrefix+group], c.mask, weights, 1)
+		add(d.byText[synonymPrefix+group], c.mask, 1)
 	}
 	if c.sound != "" {
-		add(x.derived.byText[c.sound], c.mask, weights, 1)
+		add(d.byText[c.sound], c.mask, 1)
 	}
 	if stemmed := c.mask.and(m.plan.stemmed); c.stem != "" {
-		add(x.derived.byText[c.stem], stemmed, def.stemWeights, 1)
+		add(d.byText[stemPrefix+c.stem], stemmed, 1)
 		if c.stem != c.text {
-			add(x.words.byText[c.stem], stemmed, weights, 1)
+			add(d.byText[c.stem], stemmed, 1)
 		}
 	}
 	m.expansions += len(c.terms)
@@ -241,9 +259,7 @@ func (m *Matches) newUnion(kind matchKind, weight float64, children []iterator) 
 		return &empty{}
 	}
 	u := &union{m: m, result: match{kind: kind, weight: weight}, children: children, heap: make([]branch, len(children))}
-	for i := range u.heap {
-		u.heap[i].child = i
-	}
+	u.rewind()
 	return u
 }
 
@@ -281,11 +297,17 @@ func (m *Matches) openIntersection(c *clause, candidates int) iterator {
 	a.children = sorted(func(o opened) int { // Redis measures the distances between words in this order
 		if a.inOrder || o.Kind == query.And {
 			return 0
+		} else if o.Kind == query.Range || o.Kind == query.Radius {
+			return o.size + m.bucketSize()
 		}
 		return o.size
 	})
 	return a
 }
+
+// bucketSize is about how many numbers Redis keeps together. Its scores depend on that: it reckons the size of a range
+// in whole buckets, and only one that spans several of them counts in spread.
+func (m *Matches) bucketSize() int { return min(m.documents/5, 2000) }
 
 // openNumbers lists the documents of a range or radius if they are few, and otherwise reads the column for each
 // candidate. A list costs a fraction of such a read for each entry, but has to be complete before the first hit.
@@ -293,6 +315,9 @@ func (m *Matches) openNumbers(c *clause, candidates int) iterator {
 	base := constant{m, match{kind: numberMatch, weight: c.Weight}}
 	if c.size == 0 {
 		return &empty{}
+	}
+	if c.Kind == query.Radius || c.Min < c.Max && c.size > m.bucketSize()*2/3 && m.documents > 16 {
+		base.result.kind = rangeMatch
 	}
 	if c.size > 2*candidates || c.size > m.x.ids.len/8 {
 		return &filter{base, m.acceptsNumber(c.node)}

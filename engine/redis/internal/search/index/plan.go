@@ -208,8 +208,10 @@ func (p *Plan) compileOperator(q *query.Node, mask fieldMask) *node {
 	for _, child := range q.Children {
 		switch c := p.compile(child, mask); {
 		case c == nil:
-		case p.absorbs(n, c):
+		case p.absorbs(n, c) && n.InOrder:
 			n.children = append(n.children, c.children...)
+		case p.absorbs(n, c):
+			n.children = append(c.children, n.children...)
 		default:
 			n.children = append(n.children, c)
 		}

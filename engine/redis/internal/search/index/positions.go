@@ -131,13 +131,13 @@ func (m *Matches) spread(p *match) float64 {
 	return math.Floor(math.Sqrt(squares))
 }
 
-// isPlaced reports whether a part counts in spread. As in Redis, a list of tags or a range does, although it has no
-// positions.
+// isPlaced reports whether a part counts in spread. As in Redis, a list of tags or a wide range does, although it
+// has no positions.
 func (p *match) isPlaced() bool {
 	if p.kind == termMatch {
 		return p.reader.weights != nil
 	}
-	return p.kind == numberMatch || slices.ContainsFunc(p.parts, func(part *match) bool { return part.kind > wildcardMatch })
+	return p.kind == rangeMatch || slices.ContainsFunc(p.parts, func(part *match) bool { return part.kind > wildcardMatch })
 }
 
 // gap returns the smallest distance between two lists of positions, or the first that is at most 1. An empty list stands

@@ -38,6 +38,7 @@ type scoring struct {
 	documents     int // at the start
 	averageLength float64
 	topScore      float64 // for BM25StdNorm
+	frequency     float64 // the highest of the terms that sum has seen
 	positions     []int32 // scratch
 
 	rounds     bool    // a weight is a fraction, so a score may exceed its limit in the last digit
@@ -46,25 +47,42 @@ type scoring struct {
 }
 
 // score returns that of the current document.
-func (m *Matches) score() float64 {
-	doc := m.x.docs.at(m.docs.slot)
+func (m *Matches) score() float64 { return m.scoreAbove(-1) }
+
+// scoreAbove is score, but may return 0 for one that does not exceed a threshold. The postings alone often show that.
+func (m *Matches) scoreAbove(threshold float64) float64 {
 	switch m.Scorer {
 	case DocScore:
-		return float64(doc.score)
+		return float64(m.x.docs.at(m.slot()).score)
 	case Hamming:
-		return hamming(m.x.payload(m.docs.slot), m.Payload)
+		return hamming(m.x.payload(m.slot()), m.Payload)
 	}
-	root := m.root.match()
-	sum := m.sum(root, doc.length)
+	root, ideal := m.root.match(), document{score: m.x.bestScore, length: float32(m.x.limits.length)}
+	m.frequency = 1
+	sum := m.sum(root, ideal.length)
+	if ideal.length, ideal.maxFrequency = float32(m.frequency), float32(m.frequency); m.normalize(sum, &ideal) <= threshold {
+		return 0
+	}
+	doc := m.x.docs.at(m.slot())
+	if m.Scorer < BM25 {
+		return m.normalize(m.sum(root, doc.length), doc)
+	}
+	score := m.normalize(sum, doc)
+	if m.Scorer == DisMax || score <= threshold {
+		return score
+	}
+	return score / m.spread(root)
+}
+
+// normalize turns the sum of a match into a score, except for the distances between words.
+func (m *Matches) normalize(sum float64, doc *document) float64 {
 	switch norm := m.norm(doc); {
 	case m.Scorer == DisMax:
 		return sum
-	case m.Scorer < BM25:
-		return m.scale(sum * float64(doc.score))
 	case norm == 0:
 		return 0
 	default:
-		return float64(doc.score) * sum / norm / m.spread(root)
+		return m.scale(float64(doc.score) * sum / norm)
 	}
 }
 
@@ -96,8 +114,10 @@ func (m *Matches) sum(p *match, length float32) (sum float64) {
 	case noMatch:
 		return 0
 	case termMatch:
-		return m.termScore(p.weight, p.reader.frequency(), p.reader.idf, length)
-	case wildcardMatch, numberMatch:
+		frequency := p.reader.frequency()
+		m.frequency = max(m.frequency, frequency)
+		return m.termScore(p.weight, frequency, p.reader.idf, length)
+	case wildcardMatch, numberMatch, rangeMatch:
 		return m.termScore(p.weight, 1, m.constantIDF(p.kind), length)
 	case patternMatch:
 		return p.weight * m.sum(p.parts[0], length)
@@ -135,7 +155,7 @@ func (m *Matches) idf(documents int) float64 {
 
 // constantIDF is idf for a clause without terms.
 func (m *Matches) constantIDF(kind matchKind) float64 {
-	if kind == noMatch || kind == numberMatch && m.Scorer < BM25 {
+	if kind == noMatch || kind != wildcardMatch && m.Scorer < BM25 {
 		return 0
 	}
 	return 1

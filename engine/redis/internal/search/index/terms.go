@@ -53,7 +53,7 @@ func (m *Matches) terms(field int, prefix string, keep func(string) bool) (terms
 		d = m.x.fields[field].tags
 	}
 	m.eachTerm(d, prefix, func(t *term) bool {
-		if keep == nil || keep(t.text) {
+		if (field != Words || !isDerived(t.text)) && (keep == nil || keep(t.text)) {
 			terms = append(terms, Term{t.text, int(t.documents)})
 		}
 		return true

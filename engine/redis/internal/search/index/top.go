@@ -62,15 +62,16 @@ func (m *Matches) topByScore(best *Ranking) (total int) {
 	skips := m.knowsCount()
 	for m.advance() {
 		total++
-		id := m.next - 1
-		if best.isFull() && m.scoreLimit(id) <= -best.heap[0].number {
+		threshold := -1.0
+		if best.isFull() {
+			threshold = -best.heap[0].number
+		}
+		if m.scoreLimit(m.current) <= threshold {
 			if skips {
 				m.next = min(m.boundUntil, m.horizon) + 1
 			}
-			continue
-		}
-		if score := m.score(); !best.isFull() || score > -best.heap[0].number {
-			m.offer(best, scoreKey(score), id)
+		} else if score := m.scoreAbove(threshold); score > threshold {
+			m.offer(best, scoreKey(score))
 		}
 	}
 	if skips {
@@ -82,25 +83,27 @@ func (m *Matches) topByScore(best *Ranking) (total int) {
 func (m *Matches) topByValue(best *Ranking, value int) (total int) {
 	for m.advance() {
 		total++
-		m.offer(best, m.value(value), m.next-1)
+		m.offer(best, m.value(value))
 	}
 	return total
 }
 
 // offer ranks the current document. It may release the lock.
-func (m *Matches) offer(best *Ranking, key expr.Value, id DocID) {
-	hit := best.Offer(key, id)
+func (m *Matches) offer(best *Ranking, key expr.Value) {
+	hit := best.Offer(key, m.current)
 	if hit == nil {
 		return
 	}
 	isNew := hit.ID == 0
-	if m.describe(hit, id); isNew {
+	if m.describe(hit); isNew {
 		m.reserve(m.rankedBytes() + int64(hit.Explanation.Bytes()))
 	}
 }
 
-// rankedBytes is the memory of a hit in a ranking, and in its sorted copy.
-func (m *Matches) rankedBytes() int64 { return int64(2*(hitBytes+rankBytes) + m.width()*valueBytes) }
+// rankedBytes is the memory of a hit in a ranking and in its sorted copy, with the allocation of its key.
+func (m *Matches) rankedBytes() int64 {
+	return int64(2*(hitBytes+rankBytes) + m.width()*valueBytes + 128)
+}
 
 // followsTree reports whether the first k hits are at one end of a field's numbers, and few enough for one stay in the
 // lock. That is so when the query is *, or a range of the field that it is sorted by.
@@ -126,8 +129,8 @@ func (m *Matches) topOfTree(best *Ranking, o Order) {
 			break
 		}
 		m.docs.rewind()
-		m.docs.seek(DocID(p.value))
-		m.describe(hit, DocID(p.value))
+		m.current = DocID(p.value)
+		m.describe(hit)
 	}
 	m.finish()
 }

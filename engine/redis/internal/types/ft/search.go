@@ -411,6 +411,7 @@ func (s *search) load(l *loader, src *source, hit *index.Hit, m *match, size *in
 		}
 	}
 	allMatches := s.options.Dialect >= 3
+	m.Names, m.Values = make([]string, 0, len(s.returns)), make([]expr.Value, 0, len(s.returns))
 	for _, o := range s.returns {
 		if *size > l.Server.MaxReply {
 			return command.ErrReplyTooLong
@@ -441,8 +442,9 @@ func (s *search) load(l *loader, src *source, hit *index.Hit, m *match, size *in
 		}
 		add(s.sortBy, v)
 	}
-	leading, def := m.Names, l.entry.def
-	for pair := range slices.Chunk(src.everything(allMatches), 2) {
+	leading, def, pairs := m.Names, l.entry.def, src.pairs(allMatches)
+	m.Names, m.Values = slices.Grow(m.Names, len(pairs)/2), slices.Grow(m.Values, len(pairs)/2)
+	for pair := range slices.Chunk(pairs, 2) {
 		hidden := pair[0] != "" && (pair[0] == def.LanguageField || pair[0] == def.ScoreField || pair[0] == def.PayloadField)
 		if !hidden && !slices.Contains(leading, pair[0]) {
 			add(pair[0], expr.Str(pair[1]))

@@ -5,6 +5,7 @@ package ft
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"sync"
 
@@ -24,6 +25,11 @@ type source struct {
 	hash  value.Hash
 	top   jsondoc.Value
 	query jsonpath.Query
+
+	// The scratch space of pairs.
+	buffer  []byte
+	ends    []int
+	strings []string
 }
 
 var sources = sync.Pool{New: func() any { return new(source) }}
@@ -42,6 +48,9 @@ func openSource(tx *core.Tx, limits *value.Limits, k core.Key, it core.Item) *so
 func (src *source) close() {
 	src.item, src.hash, src.top = core.Item{}, value.Hash{}, jsondoc.Value{}
 	src.query.Release()
+	if clear(src.strings); cap(src.buffer) > 64<<10 {
+		src.buffer, src.ends, src.strings = nil, nil, nil
+	}
 	sources.Put(src)
 }
 
@@ -160,23 +169,30 @@ func (src *source) content(l locator, all bool, limit int) (expr.Value, error) {
 }
 
 // everything returns the names and values of a hash, or $ and the text of a document, in an array if wrapped.
-func (src *source) everything(wrapped bool) (pairs []string) {
-	if src.top.Ok() && wrapped {
-		return []string{"$", string(append(jsondoc.AppendText([]byte{'['}, src.top), ']'))}
-	}
+func (src *source) everything(wrapped bool) []string { return slices.Clone(src.pairs(wrapped)) }
+
+// pairs is everything in a slice that is valid until the source is closed. Its strings share one allocation.
+func (src *source) pairs(wrapped bool) []string {
+	src.buffer, src.ends, src.strings = src.buffer[:0], src.ends[:0], src.strings[:0]
+	add := func(buffer []byte) { src.buffer, src.ends = buffer, append(src.ends, len(buffer)) }
 	if src.top.Ok() {
-		return []string{"$", string(jsondoc.AppendText(nil, src.top))}
-	}
-	var scratch []byte
-	for it := src.hash.Iter(); ; {
-		f, ok := it.Next()
-		if !ok {
-			return pairs
+		if add(append(src.buffer, '$')); wrapped {
+			add(append(jsondoc.AppendText(append(src.buffer, '['), src.top), ']'))
+		} else {
+			add(jsondoc.AppendText(src.buffer, src.top))
 		}
-		scratch = f.Value.Append(f.Name.Append(scratch[:0]))
-		both := string(scratch)
-		pairs = append(pairs, both[:f.Name.Len()], both[f.Name.Len():])
+	} else {
+		it := src.hash.Iter()
+		for f, ok := it.Next(); ok; f, ok = it.Next() {
+			add(f.Name.Append(src.buffer))
+			add(f.Value.Append(src.buffer))
+		}
 	}
+	all, start := string(src.buffer), 0
+	for _, end := range src.ends {
+		src.strings, start = append(src.strings, all[start:end]), end
+	}
+	return src.strings
 }
 
 func parseNumber(text []byte) (float64, bool) {
