@@ -96,7 +96,7 @@ replaced seven times. A spawned Redis uses allkeys-lru unless its arguments set 
 	run: runSpeed,
 }
 
-var scenarios = []*scenario{&sweepScenario, &memoryScenario, &expireScenario, &maxmemoryScenario, &churnScenario, &idleScenario, &restartScenario, &savingScenario, &vectorsScenario}
+var scenarios = []*scenario{&sweepScenario, &memoryScenario, &expireScenario, &maxmemoryScenario, &churnScenario, &idleScenario, &restartScenario, &savingScenario, &vectorsScenario, &searchScenario}
 
 // Command makes the `bench` command for the program's command line.
 func Command() *cobra.Command {

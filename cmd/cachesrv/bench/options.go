@@ -55,6 +55,7 @@ type options struct {
 	clients int
 	settle  time.Duration
 	vectors vectorOptions
+	search  searchOptions
 
 	// output
 	json  string

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -150,39 +149,6 @@ func runVectors(ctx context.Context, s *session) (*report, error) {
 	return r, nil
 }
 
-func appendRequest(b []byte, words ...string) []byte {
-	b = fmt.Appendf(b, "*%d\r\n", len(words))
-	for _, w := range words {
-		b = fmt.Appendf(b, "$%d\r\n%s\r\n", len(w), w)
-	}
-	return b
-}
-
-// exchange sends n requests at once, and reads their replies.
-func (v *vectorRun) exchange(ctx context.Context, batch string, n int) error {
-	if err := v.send(batch); err != nil {
-		return err
-	}
-	for range n {
-		a, err := v.receive()
-		if err != nil {
-			return err
-		}
-		if a.kind == kindError {
-			return errors.New(a.text)
-		}
-	}
-	return ctx.Err()
-}
-
-// cpuSince is the server's CPU time in seconds since an earlier reading.
-func (v *vectorRun) cpuSince(before time.Duration) float64 {
-	if now := cpuOf(v.target.pid); before >= 0 && now >= 0 {
-		return (now - before).Seconds()
-	}
-	return missing
-}
-
 // build adds the vectors in descending order of their numbers, which are their names, so that it ends with 0 to count-1.
 func (v *vectorRun) build(ctx context.Context) error {
 	o := &v.options.vectors
@@ -231,7 +197,7 @@ func (v *vectorRun) chooseEF(ctx context.Context, truth [][]neighbor) error {
 func (v *vectorRun) measureRecall(ctx context.Context, truth [][]neighbor) error {
 	found := 0
 	for q, exact := range truth {
-		names, err := v.askList(string(v.appendQuery(nil, q)))
+		names, err := v.askList("VSIM", string(v.appendQuery(nil, q)))
 		if err != nil {
 			return err
 		}
@@ -243,30 +209,6 @@ func (v *vectorRun) measureRecall(ctx context.Context, truth [][]neighbor) error
 	}
 	v.recall = float64(found) / float64(len(truth)*neighbors)
 	return ctx.Err()
-}
-
-// askList sends a request whose reply is an array of strings.
-func (v *vectorRun) askList(request string) ([]string, error) {
-	if err := v.send(request); err != nil {
-		return nil, err
-	}
-	head, err := v.in.ReadString('\n')
-	if err != nil {
-		return nil, plainError(err)
-	}
-	n, err := strconv.Atoi(strings.Trim(head, "*\r\n"))
-	if err != nil {
-		return nil, fmt.Errorf("VSIM answered %q", strings.TrimSpace(head))
-	}
-	var list []string
-	for range n {
-		a, err := v.receive()
-		if err != nil {
-			return nil, err
-		}
-		list = append(list, a.text)
-	}
-	return list, nil
 }
 
 // round searches for --duration, and returns the figures of the report.
