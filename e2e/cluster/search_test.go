@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -15,6 +16,18 @@ import (
 
 	"github.com/cachesrv/cachesrv/e2e/harness"
 )
+
+// readAll opens a cursor on the index i, and returns the sorted names of the keys of all its pages.
+func readAll(t *testing.T, n *harness.Server, request []any) (keys []string) {
+	t.Helper()
+	for id := ""; id != "0"; request = []any{"FT.CURSOR", "READ", "i", id} {
+		page := tell(t, n, request...)
+		keys = append(keys, regexp.MustCompile(`k\d+`).FindAllString(page, -1)...)
+		id = page[strings.LastIndex(page, " ")+1 : len(page)-1]
+	}
+	slices.Sort(keys)
+	return keys
+}
 
 func TestSearch(t *testing.T) {
 	s := newTrio(t, "--group-secret=a secret of all nodes", "--search-timeout=0", "--cluster-require-full-coverage=no")
@@ -45,6 +58,15 @@ func TestSearch(t *testing.T) {
 		want(n, "[60 k57 k56]", words("FT.SEARCH alias * SORTBY n DESC LIMIT 2 2 NOCONTENT"))
 		want(n, "[3 k9 k11 k13]", words("FT.SEARCH i", "@kind:{1}=>[KNN 3 @v $q]", "SORTBY", "n", "NOCONTENT", "DIALECT", 2, "PARAMS", 2, "q", point(11)))
 		want(n, "[2 [kind 0 sum 870] [kind 1 sum 900]]", words("FT.AGGREGATE i * GROUPBY 1 @kind REDUCE SUM 1 @n AS sum SORTBY 1 @sum"))
+		want(n, "[60 [n 57] [n 56]]", words("FT.AGGREGATE i * SORTBY 2 @n DESC LIMIT 2 2"))
+		want(n, "[1 [rows 7]]", words("FT.AGGREGATE i * LIMIT 50 7 GROUPBY 0 REDUCE COUNT 0 AS rows"))
+		want(n, "[1 [sum 33]]", words("FT.AGGREGATE i", "*=>[KNN 3 @v $q]", "GROUPBY", 0, "REDUCE", "SUM", 1, "@n", "AS", "sum",
+			"DIALECT", 2, "PARAMS", 2, "q", point(11)))
+		for _, steps := range []string{"", "SORTBY 1 @n MAX 100"} {
+			if got := readAll(t, n, words("FT.AGGREGATE i * LOAD 1 __key WITHCURSOR COUNT 7 "+steps)); len(got) != keys || len(slices.Compact(got)) != keys {
+				t.Errorf("a cursor with %q returns %v", steps, got)
+			}
+		}
 	}
 	for _, n := range s.nodes {
 		whole(n)

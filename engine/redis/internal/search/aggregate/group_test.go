@@ -12,14 +12,14 @@ import (
 
 func TestGroupingStopsAtTheLimit(t *testing.T) {
 	const limit = 100_000
-	for name, add := range map[string]func(*Pipeline){
-		"columns":  func(p *Pipeline) { p.Group(make([]int, 100), nil) },
-		"reducers": func(p *Pipeline) { p.Group(nil, slices.Repeat([]Reducer{{Function: CountDistinct}}, 100)) },
+	for name, step := range map[string]Step{
+		"columns":  {Kind: Group, By: make([]int, 100)},
+		"reducers": {Kind: Group, Reducers: slices.Repeat([]Reducer{{Function: CountDistinct}}, 100)},
 	} {
-		p := New(limit)
-		add(p)
-		if err := p.Push(Row{Values: []expr.Value{expr.Str(strings.Repeat("x", limit/10))}}); err == nil || p.bytes > 2*limit {
-			t.Errorf("%s: got %v after %d bytes", name, err, p.bytes)
+		in := &table{rows: []Row{{Values: []expr.Value{expr.Str(strings.Repeat("x", limit/10))}}}}
+		p := New(in, in, []Step{step}, limit)
+		if _, err := p.Read(1); err == nil || p.peak > 2*limit {
+			t.Errorf("%s: got %v after %d bytes", name, err, p.peak)
 		}
 	}
 }

@@ -56,6 +56,9 @@ var evalCases = map[string]string{
 	"format('%s %s', 1)":                 "error: function 'format'",
 	"split('a, b,,c')":                   "a|b|c",
 	"geodistance('0,0', 0, 1)":           "111226.3",
+	"timefmt(1609462800, '%U %W %V %G %g %C %x %X %r %k %l %P')": "00 00 53 2020 20 20 01/01/21 01:00:00 01:00:00 AM  1  1 am",
+	"timefmt(1735560000, '%U %W %V %G %g %C %x %X %r %k %l %P')": "52 53 01 2025 25 20 12/30/24 12:00:00 12:00:00 PM 12 12 pm",
+
 	"timefmt(1700000000)":                "2023-11-14T22:13:20Z",
 	"parsetime('14 Nov 23', '%d %b %y')": "1699920000",
 	"parsetime('2023-13', '%Y-%m')":      "null",

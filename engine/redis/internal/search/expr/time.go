@@ -37,9 +37,11 @@ func monthStart(t time.Time) int64 {
 func dayOfYear(t time.Time) int   { return t.YearDay() - 1 }
 func monthOfYear(t time.Time) int { return int(t.Month()) - 1 }
 
+const shorthands = "FTDRcxXrnt"
+
 // expandShorthands replaces the strftime conversions that stand for several others.
 func expandShorthands(format string) string {
-	if !strings.ContainsAny(format, "FTDRc") {
+	if !strings.ContainsAny(format, shorthands) {
 		return format
 	}
 	var out strings.Builder
@@ -49,8 +51,9 @@ func expandShorthands(format string) string {
 			continue
 		}
 		i++
-		if n := strings.IndexByte("FTDRc", format[i]); n >= 0 {
-			out.WriteString([]string{"%Y-%m-%d", "%H:%M:%S", "%m/%d/%y", "%H:%M", "%a %b %e %H:%M:%S %Y"}[n])
+		if n := strings.IndexByte(shorthands, format[i]); n >= 0 {
+			out.WriteString([]string{"%Y-%m-%d", "%H:%M:%S", "%m/%d/%y", "%H:%M", "%a %b %e %H:%M:%S %Y",
+				"%m/%d/%y", "%H:%M:%S", "%I:%M:%S %p", "\n", "\t"}[n])
 		} else {
 			out.WriteString(format[i-1 : i+1])
 		}
@@ -60,9 +63,9 @@ func expandShorthands(format string) string {
 
 // layoutOf returns Go's layout for a strftime conversion, or "".
 func layoutOf(conversion byte) string {
-	if n := strings.IndexByte("YymdeHIMSjaAbhBpzZ", conversion); n >= 0 {
+	if n := strings.IndexByte("YymdeHIMSjaAbhBpPzZ", conversion); n >= 0 {
 		return []string{"2006", "06", "01", "02", "_2", "15", "03", "04", "05", "002", "Mon", "Monday", "Jan", "Jan",
-			"January", "PM", "-0700", "MST"}[n]
+			"January", "PM", "pm", "-0700", "MST"}[n]
 	}
 	return ""
 }
@@ -91,24 +94,49 @@ func timeFormat(a []Value) (Value, error) {
 			out = append(out, format[i])
 			continue
 		}
-		switch i++; format[i] {
-		case '%':
-			out = append(out, '%')
-		case 's':
-			out = strconv.AppendInt(out, t.Unix(), 10)
-		case 'w':
-			out = strconv.AppendInt(out, int64(t.Weekday()), 10)
-		case 'u':
-			out = strconv.AppendInt(out, int64(t.Weekday()+6)%7+1, 10)
-		default:
-			layout := layoutOf(format[i])
-			if layout == "" {
-				return null, fmt.Errorf("unsupported time conversion %q", format[i-1:i+1])
-			}
-			out = t.AppendFormat(out, layout)
+		i++
+		if out, ok = appendConversion(out, t, format[i]); !ok {
+			return null, fmt.Errorf("unsupported time conversion %q", format[i-1:i+1])
 		}
 	}
 	return Str(string(out)), nil
+}
+
+// appendConversion appends one strftime conversion of the C locale, and reports whether it is known.
+func appendConversion(out []byte, t time.Time, conversion byte) ([]byte, bool) {
+	if layout := layoutOf(conversion); layout != "" {
+		return t.AppendFormat(out, layout), true
+	}
+	isoYear, isoWeek := t.ISOWeek()
+	sinceSunday, sinceMonday := int(t.Weekday()), int(t.Weekday()+6)%7
+	number := func(format string, n int) ([]byte, bool) { return fmt.Appendf(out, format, n), true }
+	switch conversion {
+	case '%':
+		return append(out, '%'), true
+	case 's':
+		return strconv.AppendInt(out, t.Unix(), 10), true
+	case 'w':
+		return number("%d", sinceSunday)
+	case 'u':
+		return number("%d", sinceMonday+1)
+	case 'U':
+		return number("%02d", (dayOfYear(t)+7-sinceSunday)/7)
+	case 'W':
+		return number("%02d", (dayOfYear(t)+7-sinceMonday)/7)
+	case 'V':
+		return number("%02d", isoWeek)
+	case 'G':
+		return number("%d", isoYear)
+	case 'g':
+		return number("%02d", isoYear%100)
+	case 'C':
+		return number("%02d", t.Year()/100)
+	case 'k':
+		return number("%2d", t.Hour())
+	case 'l':
+		return number("%2d", (t.Hour()+11)%12+1)
+	}
+	return out, false
 }
 
 // parseTime is strptime. As in C, text after the format is ignored, and the date defaults to day 0 of January 1900.

@@ -44,6 +44,12 @@ func (r *request) parseAggregation(e *entry, words [][]byte) (*aggregation, erro
 		switch option := a.option(); option {
 		case "ADDSCORES":
 			g.scored = true
+		case "WITHOUTCOUNT":
+			g.countsRows = true
+		case splitOption:
+			if g.split, g.shardCursor = true, a.cursorID(); !r.Internal {
+				a.fail(errArgument(option))
+			}
 		case "WITHCURSOR":
 			g.parseCursor(a)
 		case "LOAD", "APPLY", "FILTER", "GROUPBY", "SORTBY", "LIMIT":
@@ -62,7 +68,7 @@ func (r *request) parseAggregation(e *entry, words [][]byte) (*aggregation, erro
 	if err := g.compile(e.def); err != nil {
 		return nil, err
 	}
-	return g, g.build(steps, r.Server.MaxReply)
+	return g, g.build(steps)
 }
 
 func (g *aggregation) parseCursor(a *arguments) {

@@ -42,7 +42,6 @@ func start(server *command.Server) (command.State, error) {
 		maxResults: setting("search-max-search-results"), maxExpansions: setting("search-max-prefix-expansions"),
 		minPrefix: setting("search-min-prefix")}
 	s.catalog.Store(&catalog{entries: map[string]*entry{}, aliases: map[string]string{}})
-	s.cursors.count = server.Store.AddForeign
 	return s, nil
 }
 

@@ -7,6 +7,7 @@
 package ft
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"maps"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
+	"github.com/cachesrv/cachesrv/engine/internal/budget"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/index"
 )
@@ -91,28 +93,59 @@ func askAll[T any](r *request, words [][]byte) ([]T, error) {
 }
 
 // gather computes this shard's part of a query, and has the other shards that own slots compute theirs. words are the
-// arguments after the index.
+// arguments after the index. local may be called twice.
 func gather[T any](r *request, e *entry, name string, words [][]byte, deadline time.Time, local func() (T, error)) ([]T, error) {
 	if !r.coordinates() {
 		own, err := local()
 		return []T{own}, err
 	}
-	if deadline.IsZero() {
-		deadline = time.Now().Add(24 * time.Hour)
-	}
-	target := append(binary.BigEndian.AppendUint64(nil, e.fingerprint), e.def.Name...)
-	wait := r.call(command.ShardCall{Words: append([][]byte{[]byte(name), target}, words...), BySlots: true,
-		Deadline: deadline.Add(shardPatience)})
+	wait := r.call(queryCall(name, e.target(), words, deadline))
+	r.awaitsShards = true
 	own, ownErr := local()
+	r.awaitsShards = false
 	replies, err := wait()
-	if ownErr != nil {
-		return nil, ownErr
+	if errors.Is(ownErr, errAwaitsShards) {
+		if ownErr = err; err == nil {
+			own, ownErr = local()
+		}
 	}
-	if err != nil {
+	if err := cmp.Or(ownErr, err); err != nil {
 		return nil, err
+	}
+	for _, reply := range replies {
+		if err := r.Reserve(decodedFactor * int64(len(reply))); err != nil {
+			return nil, err
+		}
 	}
 	parts, err := decodeAll[T](replies)
 	return append(parts, own), err
+}
+
+// decodedFactor is the memory of a shard's reply and its decoded form, as a multiple of its length.
+const decodedFactor = 3
+
+var errAwaitsShards = errors.New("working memory has to wait until the other shards have replied")
+
+// Reserve takes nothing of the budget while other shards work on the request. They may need their own budgets for that,
+// and so two coordinators could wait for each other.
+func (r *request) Reserve(n int64) error {
+	if r.awaitsShards && r.Working.Heap+r.Working.Reply+n > budget.Free {
+		return errAwaitsShards
+	}
+	return r.Context.Reserve(n)
+}
+
+// target names an index to other shards: the fingerprint, and then the name.
+func (e *entry) target() []byte {
+	return append(binary.BigEndian.AppendUint64(nil, e.fingerprint), e.def.Name...)
+}
+
+// queryCall is a query for the shards that own slots. deadline may be zero.
+func queryCall(name string, target []byte, words [][]byte, deadline time.Time) command.ShardCall {
+	if deadline.IsZero() {
+		deadline = time.Now().Add(24 * time.Hour)
+	}
+	return command.ShardCall{Words: append([][]byte{[]byte(name), target}, words...), BySlots: true, Deadline: deadline.Add(shardPatience)}
 }
 
 // forwarded returns the arguments of a query for other shards, whose defaults may differ.

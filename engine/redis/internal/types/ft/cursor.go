@@ -1,56 +1,82 @@
-// Cursors: the rows of an aggregation that have not been read yet.
+// Cursors: aggregations that are suspended between requests.
 
 package ft
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"strconv"
 	"sync"
 	"time"
 
-	"github.com/cachesrv/cachesrv/engine/redis/internal/search/aggregate"
+	"github.com/cachesrv/cachesrv/engine/internal/budget"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 const (
 	maxCursors         = 128 // of one index
 	maxCursorIdle      = 300 * time.Second
 	defaultCursorCount = 1000
+
+	// A cursor's plan and steps take about cursorBytes, and planFactor for each byte of its request.
+	cursorBytes = 2048
+	planFactor  = 16
+
+	// coordinator owns the cursors that a shard keeps for it. No user has this name.
+	coordinator = "\x00"
 )
+
+var errManyCursors = fmt.Errorf("an index is limited to %d cursors", maxCursors)
 
 // cursor belongs to the request that has taken it out of cursors.
 type cursor struct {
 	id    int64
 	usage *usage // identifies the index
-	user  string // whose rights the rows were selected with
-	table table
+	user  string // whose rights the rows are selected with
+	x     *execution
 	count int
 	idle  time.Duration
-	bytes int64
+	plan  int // bytes
+	bytes int // that cursors has counted; 0 until it is first kept
 	timer *time.Timer
+
+	stalls int // reads in a row that have timed out without progress
 }
 
+// cursors has the idle cursors. Their memory has a limit of its own, because it would evict keys if it counted toward
+// maxmemory.
 type cursors struct {
-	count func(bytes int64) // accounts for their memory
-
-	mu   sync.Mutex // guards open; a leaf
-	open map[int64]*cursor
+	mu    sync.Mutex // guards what follows; a leaf
+	open  map[int64]*cursor
+	bytes int // includes those that are being read
 }
 
-// keep stores a cursor until it is taken, or has been idle for too long.
-func (cs *cursors) keep(c *cursor) {
+// keep stores a cursor until it is taken, or has been idle for too long. It refuses one that has grown beyond limit.
+func (cs *cursors) keep(c *cursor, limit int64) error {
+	bytes := c.plan + c.x.pipeline.Held() + c.x.feed.suspend()
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
+	if c.bytes == 0 && c.user != coordinator && cs.countOn(c.usage) >= maxCursors {
+		return errManyCursors
+	}
+	if bytes > c.bytes && int64(cs.bytes+bytes-c.bytes) > limit {
+		return errCursorMemory
+	}
 	if cs.open == nil {
 		cs.open = map[int64]*cursor{}
 	}
-	cs.open[c.id] = c
-	cs.count(c.bytes)
-	id, user := c.id, c.user
-	c.timer = time.AfterFunc(c.idle, func() { cs.take(id, user) })
+	cs.open[c.id], cs.bytes, c.bytes = c, cs.bytes+bytes-c.bytes, bytes
+	c.x.request, c.x.g.words = nil, nil
+	c.timer = time.AfterFunc(c.idle, func() {
+		if cs.take(c.id, c.user) != nil {
+			cs.close(c)
+		}
+	})
+	return nil
 }
 
-// take removes a cursor of a user, or returns nil.
+// take removes a cursor of a user, or returns nil. The caller keeps it again, or closes it.
 func (cs *cursors) take(id int64, user string) *cursor {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
@@ -58,89 +84,148 @@ func (cs *cursors) take(id int64, user string) *cursor {
 	if c == nil || c.user != user {
 		return nil
 	}
-	cs.remove(c)
+	delete(cs.open, id)
+	c.timer.Stop()
 	return c
 }
 
-func (cs *cursors) remove(c *cursor) {
-	delete(cs.open, c.id)
-	cs.count(-c.bytes)
-	c.timer.Stop()
+func (cs *cursors) close(c *cursor) {
+	c.x.feed.close()
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	cs.bytes -= c.bytes
+}
+
+// countOn returns the number of clients' cursors on one index, or on all if u is nil. The mutex is held.
+func (cs *cursors) countOn(u *usage) (n int) {
+	for _, c := range cs.open {
+		n += command.FlagOf((u == nil || c.usage == u) && c.user != coordinator)
+	}
+	return n
 }
 
 // len returns the number of cursors on one index, and on all.
 func (cs *cursors) len(u *usage) (own, all int) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
-	for _, c := range cs.open {
-		if c.usage == u {
-			own++
-		}
-	}
-	return own, len(cs.open)
+	return cs.countOn(u), cs.countOn(nil)
 }
 
-// drop removes the cursors on one index, or all if u is nil.
+// drop closes the cursors on one index, or all if u is nil.
 func (cs *cursors) drop(u *usage) {
+	var dropped []*cursor
 	cs.mu.Lock()
-	defer cs.mu.Unlock()
 	for _, c := range cs.open {
 		if u == nil || c.usage == u {
-			cs.remove(c)
+			delete(cs.open, c.id)
+			c.timer.Stop()
+			dropped = append(dropped, c)
 		}
 	}
-}
-
-func rowBytes(rows []aggregate.Row) (n int64) {
-	for _, row := range rows {
-		n += int64(row.Bytes())
+	cs.mu.Unlock()
+	for _, c := range dropped {
+		cs.close(c)
 	}
-	return n
 }
 
-func (r *request) openCursor(g *aggregation, t table) error {
-	c := &cursor{id: 1 + rand.Int64N(1<<53-1), usage: g.entry.usage, table: t, count: g.cursorCount, idle: g.cursorIdle,
-		bytes: rowBytes(t.rows)}
+func newCursorID() int64 { return 1 + rand.Int64N(1<<53-1) }
+
+func (a *arguments) cursorID() int64 {
+	id, err := strconv.ParseInt(a.text(), 10, 64)
+	if err != nil {
+		a.invalid("a cursor ID")
+	}
+	return id
+}
+
+func (r *request) newCursor(x *execution) *cursor {
+	c := &cursor{id: newCursorID(), usage: x.g.entry.usage, x: x, count: x.g.cursorCount, idle: x.g.cursorIdle, plan: cursorBytes}
 	c.user, _ = r.client().KeyRights(false)
-	if len(t.rows) > c.count {
-		if n, _ := r.cursors.len(c.usage); n >= maxCursors {
-			return fmt.Errorf("an index is limited to %d cursors", maxCursors)
-		}
-		if store := r.Server.Store; !r.Tx.Fits(c.bytes) && (!store.Evicts() || c.bytes > store.MaxMemory()/4) {
-			return errCursorMemory
-		}
+	for _, word := range x.g.words {
+		c.plan += planFactor * len(word)
 	}
-	r.readCursor(c)
-	return nil
+	return c
 }
 
-// readCursor replies with the next rows, and keeps the cursor if there are more.
-func (r *request) readCursor(c *cursor) {
-	page, n := c.table, min(c.count, len(c.table.rows))
-	page.rows, c.table.rows = c.table.rows[:n], c.table.rows[n:]
-	r.Array(2)
-	r.replyTable(page, 0)
-	if len(c.table.rows) == 0 {
-		r.Integer(0)
-		return
+// readCursor replies with the next page, and then keeps or closes the cursor. The ID is 0 after the last page. A cursor
+// outlasts the errors after which the client, or the dispatcher, can read the same page again.
+func (r *request) readCursor(c *cursor, reply func(t table, id int64) error) error {
+	kept, limit := false, 2*budget.SizeFor(r.Server.Store.MaxMemory())
+	defer func() {
+		if !kept {
+			r.cursors.close(c)
+		}
+	}()
+	t, err := r.nextPage(c)
+	repeated := errors.Is(err, command.ErrNoWorkingMemory)
+	if repeated {
+		limit += int64(c.x.pipeline.Held()) // the page has been reserved, and is about to be sent
 	}
-	c.bytes -= rowBytes(page.rows)
-	clear(page.rows)
-	r.Integer(c.id)
-	r.cursors.keep(c)
+	if c.bytes > 0 && (repeated || errors.Is(err, errTimeout) || errors.Is(err, errLockedKey) || errors.Is(err, errInTransaction)) {
+		if refused := r.cursors.keep(c, limit); refused != nil {
+			return refused
+		}
+		kept = true
+	}
+	if err != nil {
+		return err
+	}
+	if !c.x.pipeline.Discard(len(t.rows)) {
+		return reply(t, 0)
+	}
+	if err := r.cursors.keep(c, limit); err != nil {
+		return err
+	}
+	kept = true
+	return reply(t, c.id)
+}
+
+// nextPage returns the next rows of a cursor without discarding them. A timeout only makes the page shorter, unless
+// the client would get empty pages forever.
+func (r *request) nextPage(c *cursor) (t table, err error) {
+	x, first := c.x, c.bytes == 0
+	if first {
+		err = r.checkTimeout(x.outcome) // of the shards that have sorted or grouped
+	} else {
+		x.request, x.advanced = r, false
+		x.g.renewDeadline()
+		x.pipeline.Resume()
+		err = x.feed.resume(c.count)
+	}
+	if err != nil {
+		return t, err
+	}
+	rows, err := x.pipeline.Read(c.count + 1) // one more tells whether this page is the last
+	short := errors.Is(err, errTimeout) && len(rows) < c.count
+	if c.stalls++; len(rows) > 0 || x.advanced {
+		c.stalls = 0
+	}
+	if err != nil && !errors.Is(err, errTimeout) || short && !r.Internal && (c.stalls > 1 || r.onTimeout.Text() == "fail") {
+		return t, err
+	}
+	if first {
+		x.g.renewDeadline()
+		if err := x.count(); err != nil && !errors.Is(err, errTimeout) { // rather a lower bound than no cursor
+			return t, err
+		}
+	}
+	t = x.table(rows[:min(c.count, len(rows))])
+	t.outcome.TimedOut = t.outcome.TimedOut || short
+	return t, r.reserveTable(t)
+}
+
+func (r *request) replyPage(t table, id int64) error {
+	r.Array(2)
+	r.replyTable(t, 0)
+	r.Integer(id)
+	return nil
 }
 
 // FT.CURSOR READ index cursor [COUNT count]; FT.CURSOR DEL index cursor
 func cmdCURSOR(r *request) error {
 	a := newArguments(r.Args[1:])
 	a.last = "FT.CURSOR"
-	read := a.choice("READ", "DEL") == 0
-	name := a.text()
-	id, err := strconv.ParseInt(a.text(), 10, 64)
-	if err != nil {
-		a.invalid("a cursor ID")
-	}
-	count := 0
+	read, name, id, count := a.choice("READ", "DEL") == 0, a.text(), a.cursorID(), 0
 	if read && a.take("COUNT") {
 		count = a.integer(1)
 	}
@@ -155,15 +240,19 @@ func cmdCURSOR(r *request) error {
 	}
 	user, _ := r.client().KeyRights(false)
 	c := r.cursors.take(id, user)
-	switch {
-	case c == nil:
+	if c == nil {
 		return errNoCursor
-	case !read:
-		r.OK()
-		return nil
-	case count > 0:
-		c.count = count
 	}
-	r.readCursor(c)
-	return nil
+	err := r.permit(c.x.g.entry.def.Prefixes) // the name need not be that of its index
+	if read && err == nil {
+		if count > 0 {
+			c.count = count
+		}
+		return r.readCursor(c, r.replyPage)
+	}
+	c.x.request = r
+	if r.cursors.close(c); err == nil {
+		r.OK()
+	}
+	return err
 }

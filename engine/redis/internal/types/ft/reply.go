@@ -137,36 +137,55 @@ func (r *request) replySortKey(v expr.Value) {
 	}
 }
 
-// table is the output of an aggregation.
+// table is the output of an aggregation, or one page of it.
 type table struct {
+	*aggregation
 	outcome outcome
-	columns []string
 	rows    []aggregate.Row
 }
 
-// nameBytes is the length of the column names in a reply, which repeats them in each row.
-func (t table) nameBytes() (n int) {
-	for _, row := range t.rows {
-		for column, name := range t.columns[:min(len(t.columns), len(row.Values))] {
-			if row.Values[column].Kind != expr.Absent {
-				n += len(name)
+// cell returns what a reply shows of a column.
+func (t table) cell(row *aggregate.Row, column int) expr.Value {
+	if name := t.columns[column]; len(row.Extra) > 0 && t.arrays[name] {
+		for pair := range slices.Chunk(row.Extra, 2) {
+			if pair[0] == name {
+				return expr.Str(pair[1])
 			}
 		}
 	}
-	return n
+	return row.At(column)
+}
+
+// reserveTable checks and reserves the length of a reply, which repeats the names of the columns in each row.
+func (r *request) reserveTable(t table) error {
+	names, rest := 0, 0
+	for i := range t.rows {
+		row := &t.rows[i]
+		for column, name := range t.columns[:min(len(t.columns), len(row.Values))] {
+			if row.Values[column].Kind != expr.Absent {
+				names += len(name)
+			}
+		}
+		rest += row.Bytes()
+	}
+	if names > r.Server.MaxReply {
+		return command.ErrReplyTooLong
+	}
+	return r.ReserveReply(int64(names + rest))
 }
 
 func (r *request) replyTable(t table, extra int) {
+	var names []string
+	var values []expr.Value
 	r.replyResults(t.outcome, len(t.rows), 1, extra, func(i int) {
-		row := t.rows[i]
+		row := &t.rows[i]
 		if r.V3 {
 			r.Mapping(2)
 		}
 		r.label("extra_attributes")
-		var names []string
-		var values []expr.Value
+		names, values = slices.Grow(names[:0], len(t.columns)), slices.Grow(values[:0], len(t.columns))
 		for column, name := range t.columns {
-			if v := row.At(column); v.Kind != expr.Absent {
+			if v := t.cell(row, column); v.Kind != expr.Absent {
 				names, values = append(names, name), append(values, v)
 			}
 		}

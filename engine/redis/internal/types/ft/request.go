@@ -35,11 +35,14 @@ type Client interface {
 type request struct {
 	*command.Context
 	*state
+	awaitsShards bool // see Reserve
 }
 
 // handler adapts a command to the command table.
 func handler(run func(*request) error) func(*command.Context) error {
-	return func(c *command.Context) error { return replyError(run(&request{c, command.StateOf[*state](c.Server)})) }
+	return func(c *command.Context) error {
+		return replyError(run(&request{Context: c, state: command.StateOf[*state](c.Server)}))
+	}
 }
 
 func (r *request) client() Client { return r.Host.(Client) }
@@ -121,7 +124,7 @@ func (q *queryArguments) parseOption(a *arguments, option string) {
 		q.payload = []byte(a.text())
 	case "FORMAT":
 		a.choice("STRING")
-	case "WITHCOUNT", "WITHOUTCOUNT", "ALLSHARDS", "CONSISTENT": // the count is always exact, and from all shards
+	case "WITHCOUNT", "WITHOUTCOUNT", "ALLSHARDS", "CONSISTENT": // FT.SEARCH always counts, on all shards
 	case "SOMESHARDS", "EXPANDER":
 		a.fail(unsupported(option))
 	default:
