@@ -13,10 +13,9 @@ const (
 	SomeKeys                // the command checks each key that it returns, counts or deletes
 )
 
-// need derives the access from the command's row. A command that is not listed here needs all keys.
+// need derives the access from the command's row. A command without the flag ChecksKeys needs all keys.
 func (r *request) need() Access {
-	switch r.Cmd.Full {
-	case "ft.search", "ft.aggregate", "ft.cursor", "ft.tagvals", "ft.get", "ft.mget", "ft.del", "ft._list", "ft._aliaslist":
+	if r.Cmd.Flags&command.ChecksKeys != 0 {
 		return SomeKeys
 	}
 	if r.Cmd.Flags&command.Write != 0 {

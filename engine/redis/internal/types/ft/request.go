@@ -223,7 +223,7 @@ func (r *request) evaluate(e *entry, q *queryArguments, columns []int) (run *ind
 	e.usage.queries.Add(1)
 	e.usage.dialects.Or(1 << q.options.Dialect)
 	q.run = e.index.Match(q.plan, index.Request{Now: r.Tx.Now(), Deadline: q.deadline, Visible: r.visibility(), Reserve: r.Reserve,
-		Columns: columns, Scored: q.scored, Explain: q.explained, Profile: r.Cmd.Name == "ft.profile", Scorer: q.scorer, Payload: q.payload})
+		Columns: columns, Scored: q.scored, Explain: q.explained, Profile: r.Cmd.Flags&command.Profiles != 0, Scorer: q.scorer, Payload: q.payload})
 	return q.run, outcome{Indexing: e.scan.running()}, nil
 }
 
