@@ -127,6 +127,7 @@ func (r *request) executeHere(g *aggregation, steps []aggregate.Step, forCursor 
 		return nil, err
 	}
 	f.run.Reserve, f.row.Values = f.hold, make([]expr.Value, g.width)
+	f.run.WithoutKeys = !f.needsKeys(steps)
 	if !forCursor {
 		f.leaveSortToIndex(steps) // which cannot go on after a timeout
 	} else if f.wanted = g.cursorCount + 1; r.Server.Shards != nil {
@@ -134,6 +135,17 @@ func (r *request) executeHere(g *aggregation, steps []aggregate.Step, forCursor 
 	}
 	x.feed, x.pipeline = f, aggregate.New(x, f, steps, r.Server.MaxReply)
 	return x, nil
+}
+
+// needsKeys reports whether steps use the names of the keys, or a coordinator does to drop duplicates.
+func (f *hitFeed) needsKeys(steps []aggregate.Step) bool {
+	g := f.x.g
+	return len(g.stored) > 0 || g.loadAll || f.Server.Shards != nil && !endsInGroups(steps) ||
+		slices.ContainsFunc(g.indexed, func(in indexedInput) bool { return in.value == hitKey })
+}
+
+func endsInGroups(steps []aggregate.Step) bool {
+	return len(steps) > 0 && steps[len(steps)-1].Kind == aggregate.Group
 }
 
 // leaveSortToIndex has the index select the hits for a first step that sorts by one of its columns.

@@ -54,7 +54,7 @@ func (r *request) shardPart(g *aggregation, steps []aggregate.Step) (part shardR
 	}
 	defer x.feed.close()
 	t, err := x.all()
-	if part = rowsOf(t); len(steps) > 0 && steps[len(steps)-1].Kind == aggregate.Group {
+	if part = rowsOf(t); endsInGroups(steps) {
 		part.Slots = r.Server.Shards.Served()
 	}
 	return part, err

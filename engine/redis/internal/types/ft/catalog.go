@@ -196,6 +196,7 @@ func (s *state) edit(modify func(*catalog)) {
 		}
 		if successor == nil || successor.index != e.index {
 			e.index.Close()
+			s.spawn("freeing an index", e.index.Free)
 			s.cursors.drop(e.usage)
 		}
 	}
