@@ -20,21 +20,28 @@ func (d *Doc) Replace(loc Location, v Value) error {
 // AppendString appends to the string at a location.
 func (d *Doc) AppendString(loc Location, suffix []byte) error {
 	s := d.locate(loc)
-	if s.value[0] == tagBlob && d.extendBlob(refOf(s.value), suffix) {
+	if s.value[0] == tagBlob && d.extendBlob(s.value, suffix) {
 		return nil
 	}
 	d.container = appendString(d.container[:0], Value{s.value, d.heap}.Str(), suffix)
 	return d.replace(&s, d.container)
 }
 
-// extendBlob appends to a string in its block, if that has room or free pages behind it.
-func (d *Doc) extendBlob(r arena.Ref, suffix []byte) bool {
+// extendBlob appends to a string in its block, which grows or moves if it is a long one. false: nothing has changed.
+func (d *Doc) extendBlob(ref, suffix []byte) bool {
 	const ownSpan = 32 << 10 // longer blocks can be extended
+	r := refOf(ref)
 	old := len(blobAt(d.arena, r))
 	n := old + len(suffix)
 	growth := arena.SizeOf(n) - arena.SizeOf(old)
-	if growth > 0 && (old <= ownSpan || !d.arena.Extend(r, n)) {
+	if growth > 0 && old <= ownSpan {
 		return false
+	}
+	if growth > 0 && !d.arena.Extend(r, n) {
+		if r = d.arena.Relocate(r, old, n); r == 0 {
+			return false
+		}
+		setRef(ref, r)
 	}
 	d.arena.Resized(r, old, n)
 	d.bytes += int64(growth)

@@ -370,7 +370,11 @@ func TestLongStringsGrowInPlace(t *testing.T) {
 			t.Fatalf("append %d has failed or moved the string", i)
 		}
 	}
-	if textOf(d.Top()) != strconv.Quote(text) || d.Bytes() != h.a.Used() {
+	obstacle, more := create(t, h, `"`+strings.Repeat("o", 50_000)+`"`), strings.Repeat("m", 5000)
+	if text += more; d.AppendString(nil, []byte(more)) != nil || &d.Top().Str()[0] == at {
+		t.Fatal("the string has not moved out of the way")
+	}
+	if obstacle.Free(); textOf(d.Top()) != strconv.Quote(text) || d.Bytes() != h.a.Used() {
 		t.Errorf("the string is wrong, or counts %d bytes of %d", d.Bytes(), h.a.Used())
 	}
 }
