@@ -153,7 +153,7 @@ func (g *Group) Place() member.Place {
 // Position implements member.Candidate.
 func (g *Group) Position() (p group.Position, durable bool) {
 	mgr := g.mgr
-	if !mgr.Changes.isComplete() || mgr.Replica.Following.Load() && !mgr.Replica.inherits() {
+	if !mgr.hasPosition() {
 		return p, false
 	}
 	h, end := mgr.Changes.History(), mgr.Changes.End()
@@ -165,6 +165,19 @@ func (g *Group) Position() (p group.Position, durable bool) {
 		p.Forks = append(p.Forks, group.Fork{History: s.ID, Offset: s.End})
 	}
 	return p, mgr.data.Log() != nil && mgr.settings.Get("appendfsync") == "always"
+}
+
+// hasPosition reports whether the change log's history describes the data. On a replica that has never been
+// synchronized, or has discarded its data, the log has an ID that no other server knows.
+func (mgr *Manager) hasPosition() bool {
+	return mgr.Changes.isComplete() && (!mgr.Replica.Following.Load() || mgr.Replica.inherits())
+}
+
+// isBlank reports whether the server has no keys, and a history that neither a primary nor a promotion has given it. A
+// new append-only file records such a history. An election must not mistake it for that of a primary that was emptied.
+func (mgr *Manager) isBlank() bool {
+	h := mgr.Changes.History()
+	return !mgr.HasKeys() && mgr.Changes.End() == 0 && !h.Foreign && len(h.Was) == 0
 }
 
 // Health returns the member's status or, if the member is healthy and part of a cluster, the cluster's status.
@@ -186,7 +199,9 @@ func (mgr *Manager) joinGroup() error {
 	}
 	f := mgr.Replica
 	f.changing.Lock()
-	f.Demote()
+	if f.Demote(); mgr.isBlank() {
+		f.inherit(false)
+	}
 	f.changing.Unlock()
 	mgr.SetGate(mgr.data.Log())
 	setting, options := "group", mgr.memberOptions
