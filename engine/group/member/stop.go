@@ -51,10 +51,11 @@ func (m *Member) Stopped() {
 		return
 	}
 	position, _ := server.Position()
+	holds := position.History != "" || m.o.Server.HasData() // otherwise an election has nothing to wait for
 	m.mu.Lock()
 	s, leads := m.node.State(), m.node.Leads()
 	stop := &group.Stop{Term: s.Term, Boot: m.boot, Position: position}
-	matters := (leads || m.node.Renounced() != 0 || m.node.Joined() && s.Find(m.id).InStep) &&
+	matters := (leads || holds && (m.node.Renounced() != 0 || m.node.Joined() && s.Find(m.id).InStep)) &&
 		slices.ContainsFunc(s.Members, func(o group.Member) bool { return o.ID != m.id && !o.Arbiter })
 	if matters {
 		m.notice = stop
