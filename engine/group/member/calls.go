@@ -303,7 +303,7 @@ func (m *Member) join(pause time.Duration) {
 	m.mu.Lock()
 	m.health.join = err
 	m.mu.Unlock()
-	if err != nil && (m.refused.Load() || m.clock() > 5*callTimeout) { // the members of a new group need some time
+	if err != nil && !m.closing() && (m.refused.Load() || m.clock() > 5*callTimeout) { // the members of a new group need some time
 		m.warnOnce("This member cannot join its group yet", err)
 	}
 	if err != nil {

@@ -79,6 +79,9 @@ type controlListener struct {
 	port  int
 	lists []net.Listener
 
+	dials    context.Context // of outgoing connections; ends with the member, so that a stop waits for no timeout
+	endDials context.CancelFunc
+
 	mu    sync.Mutex // guards what follows
 	conns map[net.Conn]*Link
 	shut  bool
@@ -107,6 +110,7 @@ func (m *Member) Links() (list []Link) {
 // openListener binds the control port, but accepts no connections yet.
 func openListener(m *Member) (*controlListener, error) {
 	d := &controlListener{m: m, port: m.o.Door, conns: map[net.Conn]*Link{}}
+	d.dials, d.endDials = context.WithCancel(context.Background())
 	if d.port == 0 {
 		d.port = ControlPort(m.o.Port)
 	}
@@ -166,6 +170,7 @@ func (d *controlListener) end(conn net.Conn) {
 }
 
 func (d *controlListener) close() {
+	d.endDials()
 	for _, l := range d.lists {
 		_ = l.Close()
 	}
@@ -285,7 +290,7 @@ func (m *Member) connect(g *greeting, address string, timeout time.Duration) (ne
 	if g.To == "" {
 		g.Known = m.knownIDs()
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	ctx, cancel := context.WithTimeout(m.listener.dials, timeout)
 	defer cancel()
 	raw, err := m.o.System.Dial(ctx, "", address)
 	if err != nil {

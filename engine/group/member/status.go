@@ -45,6 +45,8 @@ type health struct {
 	unleased bool   // the primary had no lease at its last heartbeat, and may have been replaced
 }
 
+var stopping = Status{StatusStopping, "the server is stopping"}
+
 const panicked = "a background task has panicked; restart this server"
 
 // settle is how long a status must last to be logged, and a Raft leader be missing for the quorum to count as lost.
@@ -82,7 +84,7 @@ func (m *Member) status() Status {
 	s, now := m.node.State(), m.clock()
 	switch {
 	case m.stopping.Load():
-		return Status{StatusStopping, "the server is stopping"}
+		return stopping
 	case m.panicked.Load():
 		return Status{StatusFault, panicked}
 	case !m.node.Joined() && IsAuthError(m.health.join):
@@ -141,13 +143,15 @@ func (m *Member) logStatus() {
 // Status returns the member's status, or why there is no member.
 func (s *Membership) Status() Status {
 	s.mu.Lock()
-	m, absent := s.member, s.absent
+	m, absent, closed := s.member, s.absent, s.closed
 	s.mu.Unlock()
 	switch {
 	case m != nil:
 		return m.Status()
 	case absent.Code != "":
 		return absent
+	case closed:
+		return stopping
 	}
 	return Status{StatusJoining, "this process has not joined its group yet"}
 }
