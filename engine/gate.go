@@ -2,6 +2,8 @@
 
 package engine
 
+import "time"
+
 // Gate knows how far what sessions did has been kept. A session says with Conn.HoldFor up to which position its replies depend on.
 type Gate interface {
 	// Reach sees to it that a position is reached, without waiting for it, and tells how far that is. It is called often, from all loops, and nobody takes their connections over
@@ -12,6 +14,23 @@ type Gate interface {
 	// Settle is called at the end of a round whose replies wait for a position, and takes as long as it saves time for all to do at once what would be asked for
 	// by Reach, which is called behind it. It may do nothing.
 	Settle(pos uint64)
+}
+
+// leasedGate is a Gate whose consent to late replies rests on a lease.
+type leasedGate interface {
+	// LeasedSince reports whether the lease has been valid at any time since t.
+	LeasedSince(t time.Time) bool
+}
+
+// mayBeStale reports whether late replies, made since a reading of the server's clock, need the gate's consent. Those
+// of a server that has had no lease since then, such as a replica, cannot depend on one.
+func (s *Server) mayBeStale(since int64) bool {
+	g := s.gate.Load()
+	if g == nil {
+		return false
+	}
+	leased, ok := (*g).(leasedGate)
+	return !ok || leased.LeasedSince(s.began.Add(time.Duration(since)))
 }
 
 // Reached is a Gate's answer.

@@ -4,6 +4,7 @@ package engine
 
 import (
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -165,4 +166,34 @@ func TestGateOpensDuringALatePost(t *testing.T) {
 	r.dial().expect("echo x", "x") // the loop has looked at who waits
 	close(release)
 	c.expect("echo y", "y")
+}
+
+// leasedBarrier is a barrier whose lease was last valid at a time that the test sets.
+type leasedBarrier struct {
+	barrier
+	last atomic.Pointer[time.Time]
+}
+
+func (b *leasedBarrier) LeasedSince(t time.Time) bool { return !b.last.Load().Before(t) }
+
+func TestLateReplyNeedsTheLeaseOnlyIfItsRoundHadOne(t *testing.T) {
+	r, b, before := start(t, oneThread), &leasedBarrier{}, time.Now()
+	b.last.Store(&before)
+	b.never.Store(true)
+	r.srv.SetGate(b)
+	r.engine.on("late", func(_ *lineSession, w *Worker, arg string) {
+		now := time.Now()
+		if arg == "leased" {
+			b.last.Store(&now)
+		}
+		<-time.After(2 * time.Duration(outboxLate)) // an event loop has no virtual time
+		w.Out = append(w.Out, "done\n"...)
+	})
+	c := r.dial()
+	c.expect("echo x", "x")
+	c.expect("late unleased", "done")
+	c.send("late leased\n")
+	if rest := c.expectEnd(); len(rest) > 0 {
+		t.Errorf("got %q after the lease had ended", rest)
+	}
 }

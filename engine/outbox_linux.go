@@ -51,7 +51,7 @@ func (o *outbox) post(c *Conn, out []byte, now int64) bool {
 // thread's buffers alone: a connection that has to end is only marked and queued for it.
 func (l *loop) deliver() {
 	o := &l.outbox
-	if srv := l.fleet.srv; len(o.mail) > o.next && srv.gate.Load() != nil && srv.now()-o.since > outboxLate {
+	if srv := l.fleet.srv; len(o.mail) > o.next && srv.gate.Load() != nil && srv.now()-o.since > outboxLate && srv.mayBeStale(o.since) {
 		for _, m := range o.mail[o.next:] {
 			m.c.after = max(m.c.after, 1)
 		}

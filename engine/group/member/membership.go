@@ -16,6 +16,7 @@ import (
 type Membership struct {
 	// The end of the lease, on the monotonic clock and on the wall clock: the former may stop while the host is suspended.
 	lease, day atomic.Int64
+	lastLeased atomic.Int64                         // when an earlier lease was last valid, on the monotonic clock
 	fresh      atomic.Int64                         // the end of the short lease, on the monotonic clock
 	held       atomic.Uint64                        // see Hold
 	renewal    atomic.Pointer[func() time.Duration] // see RenewBy
@@ -45,6 +46,9 @@ func (s *Membership) Wall(t time.Time) time.Time {
 
 // Grant sets the end of the lease; a zero time ends it. A reader that sees half of a change sees a shorter lease.
 func (s *Membership) Grant(until time.Time) {
+	if last := s.leasedUntil(); last > s.lastLeased.Load() {
+		s.lastLeased.Store(last)
+	}
 	if until.IsZero() {
 		s.day.Store(0)
 		s.lease.Store(math.MinInt64)
@@ -61,6 +65,15 @@ func (s *Membership) Leased() bool {
 	}
 	now := time.Now()
 	return s.LeasedAt(Clock(now), now.UnixNano()) || s.renewed()
+}
+
+// leasedUntil returns the latest time, up to now, at which the current lease was valid.
+func (s *Membership) leasedUntil() int64 { return min(s.lease.Load(), int64(Clock(time.Now()))) }
+
+// LeasedSince reports whether a lease has been valid at any time since t.
+func (s *Membership) LeasedSince(t time.Time) bool {
+	// Grant records a lease before it replaces it, so the current one is read first.
+	return s.leasedUntil() >= int64(Clock(t)) || s.lastLeased.Load() >= int64(Clock(t))
 }
 
 // confirm sets the end of the short lease. The member calls it before Server.Lease.

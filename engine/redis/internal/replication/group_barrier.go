@@ -4,6 +4,7 @@ package replication
 
 import (
 	"errors"
+	"time"
 
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/redis/aof"
@@ -81,6 +82,9 @@ func (g ReplyGate) Reach(pos uint64) engine.Reached {
 	}
 	return max(reached, g.Group.reach(pos))
 }
+
+// LeasedSince tells the event loops whether a late reply may depend on the lease.
+func (g ReplyGate) LeasedSince(t time.Time) bool { return g.Group.LeasedSince(t) }
 
 // Settle flushes the changes of an event loop iteration to the replicas and the file, on which its replies depend.
 func (g ReplyGate) Settle(pos uint64) {
