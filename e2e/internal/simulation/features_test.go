@@ -64,12 +64,7 @@ func (w *world) populate() {
 	for i, key := range w.keys {
 		n := w.primary(i % w.shards % w.serving)
 		if w.tiered {
-			if w.engine == config.Memcached {
-				w.must(n, "ms", coldKey(key), strconv.Itoa(coldSize)+"\r\n"+coldValue(i))
-			} else {
-				w.must(n, "SET", coldKey(key), coldValue(i))
-			}
-			w.coldWrites[coldTokenOf(i)] = &operation{process: n.live()}
+			w.writeCold(n, i)
 		}
 		if w.features {
 			w.must(n, "HSET", docKey(key), "key", key)
@@ -81,6 +76,37 @@ func (w *world) populate() {
 		}
 	}
 	time.Sleep(200 * time.Millisecond) // for the replicas
+}
+
+// writeCold writes the cold value of a key to its primary. An earlier loss of that value does not excuse another.
+func (w *world) writeCold(n *node, key int) {
+	if name := coldKey(w.keys[key]); w.engine == config.Memcached {
+		w.must(n, "ms", name, strconv.Itoa(coldSize)+"\r\n"+coldValue(key))
+	} else {
+		w.must(n, "SET", name, coldValue(key))
+	}
+	token, op := coldTokenOf(key), &operation{process: n.live()}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.coldWrites[token] = op
+	delete(w.excused, token)
+	delete(w.destroyed, token)
+	delete(w.overwritten, token)
+}
+
+// hasCold reports whether a running server of the first shard has the cold value of the first key.
+func (w *world) hasCold(n *node) bool {
+	data := w.sample(n.live())
+	return data != nil && data[len(w.keys)] != ""
+}
+
+// restoreCold writes that value again if an earlier phase has lost it: a tier that holds nothing cannot fail a read.
+func (w *world) restoreCold() {
+	if n := w.primary(0); !w.hasCold(n) {
+		w.note("write the lost cold value to %s again", n)
+		w.writeCold(n, 0)
+		time.Sleep(200 * time.Millisecond) // for the replicas
+	}
 }
 
 // checkFeatures checks that what belongs to the tokens of each key has gone wherever they went.

@@ -115,6 +115,7 @@ func (w *world) sickness() (planned bool) {
 	var end undo
 	switch {
 	case w.tiered:
+		w.restoreCold()
 		n = pick(w.rand, w.servers(0)...)
 		if end = w.breakTier(n); w.engine == config.Memcached && n != w.primary(0) {
 			n = nil // its replicas serve no reads, so they have not noticed
@@ -125,12 +126,7 @@ func (w *world) sickness() (planned bool) {
 		return w.chaos()
 	}
 	if n != nil {
-		w.await(5, stallTimeout+5*time.Second, func() string {
-			if w.primary(0) == n {
-				return n.name + " cannot serve, but is still the primary"
-			}
-			return ""
-		})
+		w.awaitReplaced(n)
 	}
 	since := time.Now()
 	w.await(4, 6*time.Second, func() string { return w.unwritable(since, nil) })
@@ -140,6 +136,16 @@ func (w *world) sickness() (planned bool) {
 	}
 	end()
 	return false
+}
+
+// awaitReplaced waits until a node that cannot serve is not the primary of the first shard.
+func (w *world) awaitReplaced(n *node) {
+	w.await(5, stallTimeout+5*time.Second, func() string {
+		if w.primary(0) == n {
+			return n.name + " cannot serve, but is still the primary"
+		}
+		return ""
+	})
 }
 
 // victim picks a node, the primary of a shard as often as all others together.
