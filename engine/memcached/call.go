@@ -36,7 +36,8 @@ type call struct {
 
 	// For data tiering: the input after the current retrieval line, and after the current key in that line.
 	afterLine, laterKeys []byte
-	suspended            bool // in this Feed, for the disk tier
+	suspended            bool // in this Feed, for the disk tier or for working memory
+	queued               bool // the latter
 
 	item  itemRecord
 	line  []byte // of the event log
@@ -58,6 +59,9 @@ func (x *call) finish() {
 		x.e.group.holdReplies(x.s.c)
 	}
 	x.tally.publish()
+	if x.s.reserved != nil {
+		x.endWorking()
+	}
 	if x.entered {
 		x.tx.Leave()
 		x.entered = false

@@ -89,6 +89,7 @@ func cmdStatsReset(x *call) string {
 	x.e.prefixes.reset()
 	x.e.udp.reset()
 	x.e.store.ResetStats()
+	x.e.working.ResetStats()
 	if server := x.e.server.Load(); server != nil {
 		server.ResetStats()
 	}

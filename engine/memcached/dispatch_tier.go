@@ -7,6 +7,7 @@ import (
 	"errors"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/internal/budget"
 	"github.com/cachesrv/cachesrv/engine/internal/suspension"
 	"github.com/cachesrv/cachesrv/engine/internal/tierwait"
 )
@@ -15,7 +16,7 @@ const textUnreadable = "cannot read the value from disk"
 
 // newSession returns the session of a connection or a datagram.
 func (e *Engine) newSession(s *session) *session {
-	if e.store.Tiered() {
+	if e.store.Tiered() || e.set.itemMax > largeItem { // tiered also reserves for large replies
 		s.tier = new(tierwait.Waiter)
 	}
 	return s
@@ -30,18 +31,20 @@ func (x *call) tiered(k core.Key, access core.ValueAccess, rest []byte, run func
 		return true, nil
 	}
 	reading := w.Reading()
-	var size core.ColdSize
+	cold := false
 	if !reading && access != core.Headers {
-		size = x.tx.ColdSize(0, k)
-	}
-	cold := size.Buffer > 0
-	queued := !w.Reserve(&x.e.working, size.Buffer)
-	if cold && !queued {
-		w.Need(x.tx, 0, k)
+		var need int64
+		if need, cold = x.workingMemory(k, access); !x.reserve(need) {
+			return true, nil
+		}
+		if cold && need > budget.Free {
+			w.Large()
+		}
+		cold = cold && w.Need(x.tx, 0, k)
 	}
 	grows := access != core.Borrowed && x.cmd.has(flagBody) || cold && access == core.Resident
-	if queued || w.MustRead() || w.MustThrottle(x.tx, grows, itemOverhead+len(k.Name)+len(x.body)) {
-		if reading || !x.s.datagram && !hasLongKey(x.laterKeys) {
+	if w.MustRead() || w.MustThrottle(x.tx, grows, itemOverhead+len(k.Name)+len(x.body)) {
+		if reading || x.maySuspend() {
 			x.suspendForTier(rest)
 			return true, nil
 		}
@@ -61,6 +64,8 @@ func (x *call) tiered(k core.Key, access core.ValueAccess, rest []byte, run func
 	w.End(x.tx)
 	return false, err
 }
+
+func (x *call) maySuspend() bool { return !x.s.datagram && !hasLongKey(x.laterKeys) }
 
 // hasLongKey reports whether a retrieval will fail at one of its next keys. Its replies so far are then retracted, so it
 // must not be suspended, which would send them.

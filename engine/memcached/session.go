@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/cachesrv/cachesrv/engine"
+	"github.com/cachesrv/cachesrv/engine/internal/budget"
 	"github.com/cachesrv/cachesrv/engine/internal/suspension"
 	"github.com/cachesrv/cachesrv/engine/internal/tierwait"
 	"github.com/cachesrv/cachesrv/engine/psync"
@@ -42,7 +43,9 @@ type session struct {
 	keys    retrieval // inKeys
 	dump    dump      // inDump
 
-	tier *tierwait.Waiter // nil without a disk tier
+	tier *tierwait.Waiter // nil without a disk tier and large items
+
+	reserved *budget.Reservation // of the current request; it outlasts Feed only while the request waits
 
 	peerIdentity psync.Identity // of a replica: its membership of a group; zero if it has reported none
 
@@ -83,8 +86,9 @@ func (s *session) Feed(w *engine.Worker, in []byte) (taken int) {
 // Want implements engine.Session.
 func (s *session) Want() int { return s.want }
 
-// Closed implements engine.Session. Nothing outside a session is its own but a place among the watchers.
+// Closed implements engine.Session. It gives up its working memory, and its place among the watchers.
 func (s *session) Closed(w *engine.Worker) {
+	s.reserved.Release()
 	if s.state == inWatch {
 		s.e.watch.remove(s.c)
 	}

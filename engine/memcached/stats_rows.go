@@ -81,7 +81,7 @@ func (e *Engine) Samples(give func(stat.Sample)) {
 	e.insight.Samples(tx, int(e.conf.Int("metrics-prefixes")), insight.Names{}, give)
 }
 
-var generalRows = slices.Concat(serverRows, countRows, trafficRows, storeRows, tierRows, udpRows, replicationRows, groupRows,
+var generalRows = slices.Concat(serverRows, countRows, trafficRows, storeRows, tierRows, workingRows, udpRows, replicationRows, groupRows,
 	condition.Rows(func(r *reading) condition.List { return r.conditions }))
 
 // monitoringRows are metrics that stats does not report.

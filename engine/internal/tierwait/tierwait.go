@@ -7,10 +7,7 @@
 //	w.Begin(tx); run the command; w.End(tx)
 package tierwait
 
-import (
-	"github.com/cachesrv/cachesrv/core"
-	"github.com/cachesrv/cachesrv/engine/internal/budget"
-)
+import "github.com/cachesrv/cachesrv/core"
 
 // maxAttempts is how often a command is suspended for reads. Other clients, and compaction, can move its values again
 // each time; after that it reads them synchronously.
@@ -33,9 +30,6 @@ type Waiter struct {
 
 	large     bool // see Large
 	suspended bool // by Suspend, since the last KeepsMemory
-
-	reserved *budget.Reservation // see Reserve
-	queued   bool                // the command has to wait for it
 }
 
 // Large declares that the current command's values take working memory, which the dispatcher has reserved.
@@ -53,19 +47,6 @@ func (w *Waiter) KeepsMemory() bool {
 	}
 	w.release()
 	return false
-}
-
-// Reserve is for a dispatcher that has no reservation of its own, and precedes Need. It reserves n bytes until the reads
-// are complete. If it returns false, the command has to Suspend.
-func (w *Waiter) Reserve(b *budget.Budget, n int64) bool {
-	if n <= budget.Free || w.attempts > 0 {
-		return true
-	}
-	if w.reserved == nil {
-		w.reserved = b.New()
-	}
-	w.queued = !w.reserved.Grow(n)
-	return !w.queued
 }
 
 // Reading reports whether the reads of an earlier attempt are still running, as after a wake-up for another reason.
@@ -113,7 +94,7 @@ func (w *Waiter) MustThrottle(tx *core.Tx, grows bool, need int) bool {
 func (w *Waiter) Throttle(need int) { w.throttled, w.need = true, need }
 
 // Waits reports whether Suspend is due. w may be nil.
-func (w *Waiter) Waits() bool { return w != nil && (w.reads || w.throttled || w.queued) }
+func (w *Waiter) Waits() bool { return w != nil && (w.reads || w.throttled) }
 
 // LooksAhead reports whether the dispatcher should pass more keys of later commands to LookAhead.
 func (w *Waiter) LooksAhead() bool {
@@ -130,25 +111,13 @@ func (w *Waiter) LookAhead(tx *core.Tx, db int, k core.Key, n int) {
 
 // Suspend starts the wait, and calls resume when the command should be retried. resume must not block.
 func (w *Waiter) Suspend(store *core.Store, resume func()) {
-	reads, queued, reserved := w.reads, w.queued, w.reserved
-	w.inRound, w.reads, w.throttled, w.queued, w.suspended = false, false, false, false, w.large
-	switch {
-	case queued:
-		reserved.Wait(resume)
-		return
-	case reads && reserved == nil:
+	reads := w.reads
+	w.inRound, w.reads, w.throttled, w.suspended = false, false, false, w.large
+	if reads {
 		w.attempts++
 		w.fetch.Start(resume)
 		return
-	case reads:
-		w.attempts++
-		w.fetch.Start(func() { // here, because the connection may have been closed by then
-			reserved.Release()
-			resume()
-		})
-		return
 	}
-	reserved.Release()
 	if w.fetch != nil && w.fetch.NeedsDisk() { // reads that are never started would keep their segments pinned
 		w.release()
 	}
@@ -156,17 +125,13 @@ func (w *Waiter) Suspend(store *core.Store, resume func()) {
 }
 
 // Proceed replaces Suspend for a command that cannot be retried, and will read synchronously. No read may be running.
-func (w *Waiter) Proceed() { w.reads, w.throttled, w.queued = false, false, false }
+func (w *Waiter) Proceed() { w.reads, w.throttled = false, false }
 
 // Begin lets the command use the fetched values.
 func (w *Waiter) Begin(tx *core.Tx) { tx.Attach(w.fetch) }
 
 // End follows the command, and releases the fetched values after the last command that uses them.
 func (w *Waiter) End(tx *core.Tx) {
-	if w.reserved != nil {
-		w.reserved.Release()
-		w.reserved = nil
-	}
 	if w.stressed, w.throttles = false, 0; w.fetch == nil {
 		w.large = false
 		return
