@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 )
 
 // ErrBusy says that a snapshot is running already.
@@ -26,6 +27,9 @@ type Snapshot struct {
 
 	apart Apart
 	cold  coldQueue
+
+	whole     bool        // of all slots
+	congested atomic.Bool // see Congest
 
 	// Between, if not nil, is called by Run between pieces of the walk, with nothing locked: it may wait for whatever the sink fills.
 	Between func()
@@ -50,6 +54,8 @@ type walk struct {
 	big   []Item        // those of a bucket that are read apart
 	bigAt int           // the bucket
 	done  chan struct{} // closed when they have been
+
+	later map[int][]Item // by bucket: big items that are still to be read, although a writer has handed over their neighbors
 }
 
 // Snapshot begins one: what is in the store at this moment goes to sink, called by one goroutine at a time under a shard's lock (a copy of a cold item needs none), in no
@@ -73,7 +79,7 @@ func (s *Store) SnapshotSlots(slots *Slots, apart Apart, began func(), sink func
 
 // snapshot begins one, of all slots if slots is nil.
 func (s *Store) snapshot(slots *Slots, apart Apart, began func(), sink func(db int, it Item) error) (*Snapshot, error) {
-	n := &Snapshot{s: s, sink: sink, apart: apart}
+	n := &Snapshot{s: s, sink: sink, apart: apart, whole: slots == nil}
 	var places []int // found before everybody has to wait
 	for place := range s.places() {
 		if slots == nil || slots.Has(place) {
@@ -121,11 +127,15 @@ func (n *Snapshot) begin(db, place int) {
 
 // hand gives a bucket to the sink if it has not seen it, for somebody who is about to change it. What of it is being read apart is waited for.
 func (w *walk) hand(ks *keyspace, bucket int) {
-	if ks.apart(bucket) {
+	if w.reads(bucket) {
 		<-w.done
 		return
 	}
 	if !w.mark(bucket) {
+		for _, it := range w.later[bucket] {
+			w.snap.take(w.db, it)
+		}
+		delete(w.later, bucket)
 		return
 	}
 	for p := ks.tab.At(bucket); p.Next(); {
@@ -173,6 +183,8 @@ func (w *walk) has(bucket int) bool { return w.handed[bucket>>6]&(1<<(bucket&63)
 // give gives a bucket to the sink if it has not seen it. Big items are left in big.
 func (w *walk) give(ks *keyspace, bucket int) {
 	if !w.mark(bucket) {
+		w.big, w.bigAt = append(w.big, w.later[bucket]...), bucket
+		delete(w.later, bucket)
 		return
 	}
 	n := w.snap

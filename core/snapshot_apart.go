@@ -2,10 +2,14 @@
 
 package core
 
-import "slices"
+import (
+	"slices"
 
-// Apart is how a snapshot's walk has items read that own more than From bytes: with nothing locked, so that only who wants to change one of them, or a neighbour in
-// its bucket, waits until it is through (see Tx.StepBack). Where the walk has not come to one yet, it is asked to read that next.
+	"github.com/cachesrv/cachesrv/core/arena"
+)
+
+// Apart is how a snapshot's walk has items read that own more than From bytes: with nothing locked, so that only who wants to change one of them
+// waits until it is through (see Tx.StepBack). Where the walk has not come to one yet, it is asked to read that next.
 type Apart struct {
 	From int64 // bytes, the item's own included
 
@@ -27,15 +31,35 @@ type ask struct {
 	bucket int
 }
 
-// StepBack unlocks, and says so, if one of the keys, or a neighbour in its bucket, is big and a snapshot reads it, or has yet to, with nothing locked. To change it would wait
-// for that, and have all others wait who want its shard; try again when OnFree calls. The keys are locked.
+// Congest has writers step back while the sink is out of buffers. Otherwise they would wait in it with their shards locked,
+// and readers behind them. Calls must not be concurrent, and the last one turns it off.
+func (n *Snapshot) Congest(on bool) {
+	switch {
+	case on == n.congested.Load():
+	case on:
+		n.s.waiters.begin()
+		n.congested.Store(true)
+	default:
+		n.congested.Store(false)
+		n.s.waiters.end()
+	}
+}
+
+// holdsBack reports that a write to a keyspace, which may be nil, has to wait for the sink. Even a write to a bucket that
+// the snapshot has seen may evict from one that it has not.
+func (n *Snapshot) holdsBack(ks *keyspace) bool {
+	return n.congested.Load() && (n.whole || ks != nil && ks.walk != nil)
+}
+
+// StepBack unlocks, and says so, if one of the keys is big and a snapshot reads it, or has yet to, with nothing locked. To change it would wait
+// for that, and have all others wait who want its shard; try again when OnFree calls. It does the same while the snapshot is congested. The keys are locked.
 func (t *Tx) StepBack(db int, keys []Key) bool {
 	if t.s.walk == nil {
 		return false
 	}
 	back := false
 	for _, k := range keys {
-		if ks := t.s.space(db, k); ks != nil && t.s.askFor(ks, ks.tab.Index(k.Hash)) {
+		if ks := t.s.space(db, k); t.s.walk.holdsBack(ks) || ks != nil && t.s.askForKey(ks, db, k) {
 			back = true
 		}
 	}
@@ -45,9 +69,27 @@ func (t *Tx) StepBack(db int, keys []Key) bool {
 	return back
 }
 
+// askForKey is askFor that lets the neighbors of a big item pass.
+func (s *Store) askForKey(ks *keyspace, db int, k Key) bool {
+	if ks.walk == nil {
+		return false
+	}
+	p, it := s.lookup(db, k)
+	return it.Ok() && ks.walk.pins(p.Index(), it.ref) && s.askFor(ks, p.Index())
+}
+
+// pins reports whether the item at ref, in a bucket, is read apart or is going to be.
+func (w *walk) pins(bucket int, ref arena.Ref) bool {
+	if !w.has(bucket) {
+		return w.snap.apart.takes(w.snap.s.item(ref))
+	}
+	is := func(it Item) bool { return it.ref == ref }
+	return w.reads(bucket) && slices.ContainsFunc(w.big, is) || slices.ContainsFunc(w.later[bucket], is)
+}
+
 // askFor tells that a bucket should not be changed now, since a snapshot reads it apart or is going to; the walk then does that next. The shard is locked.
 func (s *Store) askFor(ks *keyspace, bucket int) bool {
-	if ks.apart(bucket) {
+	if ks.walk != nil && ks.walk.reads(bucket) {
 		select {
 		case <-ks.walk.done:
 			return false
@@ -71,8 +113,11 @@ func (s *Store) askFor(ks *keyspace, bucket int) bool {
 // toBeApart tells that a snapshot is going to read items of the bucket with nothing locked.
 func (s *Store) toBeApart(ks *keyspace, bucket int) bool {
 	w := ks.walk
-	if w == nil || w.snap.apart.Read == nil || w.has(bucket) {
+	if w == nil || w.snap.apart.Read == nil {
 		return false
+	}
+	if w.has(bucket) {
+		return len(w.later[bucket]) > 0
 	}
 	for p := ks.tab.At(bucket); p.Next(); {
 		if w.snap.apart.takes(s.item(p.Ref())) {
@@ -124,7 +169,7 @@ func (n *Snapshot) open(w *walk, bucket int) bool {
 	return true
 }
 
-// readApart reads what open has left in big. The bucket cannot change meanwhile: see hand, and compact, which passes it by.
+// readApart reads what open has left in big. Those items cannot change meanwhile: see hand, and compact, which passes their bucket by.
 func (n *Snapshot) readApart(w *walk) {
 	if len(w.big) == 0 {
 		return
@@ -139,8 +184,13 @@ func (n *Snapshot) readApart(w *walk) {
 }
 
 func (n *Snapshot) sinkApart(db int, it Item) {
-	n.bracket(n.apart.Begin)
-	if !n.failed() {
+	var failed bool
+	n.bracket(func() { // from Begin to the end of Read, a sink may hold the lock while it waits for Read
+		if failed = n.err != nil; !failed {
+			n.apart.Begin()
+		}
+	})
+	if !failed {
 		if err := n.apart.Read(db, it); err != nil {
 			n.fail(err)
 		}
@@ -154,7 +204,10 @@ func (n *Snapshot) bracket(f func()) {
 	f()
 }
 
-// apart tells that the walk reads items of the bucket without a lock, or has just done so.
+// reads tells that the walk reads items of the bucket without a lock, or has just done so.
+func (w *walk) reads(bucket int) bool { return len(w.big) > 0 && bucket == w.bigAt }
+
+// apart tells that the walk refers to items of the bucket, which therefore must not move.
 func (ks *keyspace) apart(bucket int) bool {
-	return ks.walk != nil && len(ks.walk.big) > 0 && bucket == ks.walk.bigAt
+	return ks.walk != nil && (ks.walk.reads(bucket) || len(ks.walk.later[bucket]) > 0)
 }
