@@ -99,6 +99,9 @@ func NewServer(store *core.Store, e Engine, o Options) (*Server, error) {
 	s.boxes.New = func() any { return new(postbox) }
 	s.trim.log, s.trim.done, s.trim.wait, s.trim.collect = s.log, s.done, trimWait, debug.FreeOSMemory
 	s.pool.Released = s.trim.dropped
+	if store != nil {
+		s.pool.MaxMemory = store.MaxMemory
+	}
 	s.shakes.init(s)
 	s.limits.Store(&limitSet{settled: ForAll(o.Limits), before: o.Unsettled})
 	s.idleTimeout.Store(int64(o.IdleTimeout))

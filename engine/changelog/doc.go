@@ -10,6 +10,7 @@
 //
 // Memory. The ring keeps the last bytes for readers to come (SetBacklog), and everything that a holding reader has not written; the append-only file is one. Others may be
 // overtaken. They go on from a Past, and get ErrBehind where none reaches back far enough. A block is used again once nobody reads it; so a change allocates nothing.
+// With a small memory limit, changes wait for a Spill that is behind (spill_pace.go).
 //
 // Locks. Log.mu guards the ring and the list of readers. It is a leaf below the store's shards, held for the copying of one change or group; no reader copies or writes
 // under it. Spill.mu guards the list of the spill's files and is never taken together with it. A Reader belongs to one goroutine at a time, but for what it has acknowledged.

@@ -26,6 +26,8 @@ type Log struct {
 	dropped bool   // a change was dropped behind the fence
 	past    Past   // nil: there is no append-only file
 	spill   *Spill // nil: nothing is spilled
+
+	spillLate bool // the change that has begun a block waits for the spill: see unlock
 }
 
 // New makes a log at offset 0 of a new history, with nobody who reads it.
@@ -47,7 +49,7 @@ func (l *Log) Command(db int, words [][]byte) {
 	l.mu.Lock()
 	l.add(db, words)
 	l.finish()
-	l.mu.Unlock()
+	l.unlock()
 }
 
 var wordDEL = []byte("DEL")
@@ -58,7 +60,7 @@ func (l *Log) Removed(db int, name []byte, _ core.RemoveReason) {
 	l.remove(db, name)
 	l.finish()
 	l.wake()
-	l.mu.Unlock()
+	l.unlock()
 }
 
 func (l *Log) remove(db int, name []byte) {
@@ -81,7 +83,7 @@ func (l *Log) Message(db int, words [][]byte) {
 // Group appends changes with nothing between them. Their MULTI and EXEC are among them, which a single one does not need.
 func (l *Log) Group(records []core.Record) {
 	l.mu.Lock()
-	defer l.mu.Unlock()
+	defer l.unlock()
 	if len(records) == 3 && string(records[0].Words[0]) == "MULTI" && !records[0].Removed {
 		records = records[1:2]
 	}
@@ -153,7 +155,7 @@ func (l *Log) Reselect() {
 // together with what the commands do, so that a snapshot has both or neither. gaps are those in it.
 func (l *Log) Raw(stream []byte, db int, gaps []Gap) {
 	l.mu.Lock()
-	defer l.mu.Unlock()
+	defer l.unlock()
 	b := l.ring.room(l, len(stream))
 	b.data = append(b.data, stream...)
 	l.db = db
@@ -212,9 +214,12 @@ func (l *Log) wake() {
 func (l *Log) SetBacklog(bytes int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	before := l.ring.keep
 	l.ring.keep = uint64(max(bytes, 0))
 	l.ring.enlarge()
-	l.ring.trim(l)
+	if l.ring.trim(l); l.ring.keep < before {
+		l.ring.vacate()
+	}
 }
 
 // Keeps is what SetBacklog has said.

@@ -73,6 +73,7 @@ func (r *ring) grow(l *Log, n int) *block {
 		r.rewind()
 	}
 	r.blocks, r.tail = append(r.blocks, b), b
+	l.spillLate = l.spill.late()
 	return b
 }
 
@@ -102,6 +103,16 @@ func (r *ring) enlarge() {
 	for ; len(memory) > 0; memory = memory[size:] {
 		r.spare = append(r.spare, &block{data: memory[:0:size], outside: true})
 		r.taken += size
+	}
+}
+
+// vacate returns the memory of the spare blocks to the system, after the backlog has shrunk. The last ones are used first,
+// so the others stay untouched.
+func (r *ring) vacate() {
+	for _, b := range r.spare {
+		if b.outside {
+			arena.Vacate(b.data[:cap(b.data)])
+		}
 	}
 }
 

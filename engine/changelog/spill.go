@@ -26,6 +26,9 @@ type Spill struct {
 	failed bool          // the same: the disk did not take it; not tried again before all who lag behind have gone
 	done   chan struct{} // the same: closed when the goroutine has ended
 
+	stalled  bool          // the same: a change has waited for spillPatience, and nothing was written since
+	progress chan struct{} // the same: closed after the next write; nil if no change waits
+
 	kick chan struct{}
 
 	mu    sync.RWMutex // guards parts; held for reading while one is read
@@ -97,7 +100,7 @@ func (s *Spill) begin() uint64 {
 		return l.ring.tail.end() // the reader, if there is one, holds by itself
 	}
 	r := l.hold(spilling, l.ring.first(), nil)
-	r.HoldMost(max(spillMemory, 2*l.ring.keep))
+	r.HoldMost(s.holdLimit())
 	done := make(chan struct{})
 	s.in, s.done = r, done
 	s.spawn("change log spill", func() {
@@ -125,6 +128,9 @@ func (s *Spill) run(in *Reader) {
 			break
 		}
 		in.SetWritten(in.written.Load() + uint64(len(b)))
+		s.log.mu.Lock()
+		s.advanced()
+		s.log.mu.Unlock()
 	}
 	s.mu.Lock()
 	for _, p := range s.parts {
@@ -134,6 +140,7 @@ func (s *Spill) run(in *Reader) {
 	s.mu.Unlock()
 	s.log.mu.Lock()
 	s.in = nil // first: should somebody lag behind by now, the next spill begins before the ring is let go
+	s.advanced()
 	s.log.mu.Unlock()
 	in.Close()
 }

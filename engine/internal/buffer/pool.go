@@ -19,8 +19,8 @@ const (
 )
 
 const (
-	maxIdleBytes = 64 << 20    // the most that a pool keeps
-	sweepEvery   = time.Second // a buffer that is not used for a whole interval is released
+	maxIdleBytes = MaxAllowance // the most that a pool keeps
+	sweepEvery   = time.Second  // a buffer that is not used for a whole interval is released
 )
 
 // Pool holds buffers that are not in use. The zero value is ready, and any goroutine may call its methods. Its lock is
@@ -28,6 +28,9 @@ const (
 type Pool struct {
 	// Released, if set before the first use, is called with the number of idle bytes left to the garbage collector.
 	Released func(bytes int64)
+
+	// MaxMemory, if set before the first use, returns the server's memory limit. The pool keeps its Allowance at most.
+	MaxMemory func() int64
 
 	mu       sync.Mutex // guards what follows
 	free     [classes]stack
@@ -75,6 +78,14 @@ func (p *Pool) take(class int) []byte {
 	return b
 }
 
+// Allowance returns the most idle bytes that the pool keeps.
+func (p *Pool) Allowance() int64 {
+	if p.MaxMemory == nil {
+		return maxIdleBytes
+	}
+	return Allowance(p.MaxMemory())
+}
+
 // Put offers b for reuse, and reports whether the pool kept it. The caller must not use b or any slice of it afterwards.
 func (p *Pool) Put(b []byte) bool {
 	if cap(b) < MinSize || cap(b) > MaxSize {
@@ -86,7 +97,7 @@ func (p *Pool) Put(b []byte) bool {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.idle+size > maxIdleBytes {
+	if int64(p.idle+size) > p.Allowance() {
 		return false
 	}
 	p.idle += size

@@ -13,6 +13,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/changelog"
+	"github.com/cachesrv/cachesrv/engine/internal/buffer"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 	"github.com/cachesrv/cachesrv/engine/redis/persistence"
 )
@@ -179,8 +180,9 @@ func (s *slotSender) snapshot() error {
 		return err
 	}
 	s.reader = node.repl.Changes.FollowNew(changelog.Observer, nil)
-	node.repl.Changes.Reselect()                        // so that the filter knows the database before it forwards anything
-	s.reader.HoldMost(2 * uint64(s.j.Owner.BatchBytes)) // if a slot takes longer, the changes are read from disk
+	node.repl.Changes.Reselect() // so that the filter knows the database before it forwards anything
+	// If a batch takes longer, the changes are read from disk.
+	s.reader.HoldMost(uint64(min(2*s.j.Owner.BatchBytes, buffer.Allowance(node.store.MaxMemory())/2)))
 	for some := range node.slotBatches(&s.j.Slots, s.j.Owner.BatchBytes) {
 		var began uint64
 		if err := node.snapshots.WriteSlots(context.Background(), s, some, s.rest, func() { began = node.repl.Changes.End() }); err != nil {
@@ -203,8 +205,7 @@ func (s *slotSender) snapshot() error {
 // all requests is 8 to 15 ms instead of 2 to 5.
 const copyPauseFactor = 4
 
-// SlotBatchBytes is the approximate size of one snapshot batch, unless a single slot is larger. Up to twice as many
-// bytes of changes are kept in memory meanwhile.
+// SlotBatchBytes is the approximate size of one snapshot batch, unless a single slot is larger.
 const SlotBatchBytes = 32 << 20
 
 // slotBatches yields the slots in batches of about the given number of bytes.

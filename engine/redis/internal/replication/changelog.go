@@ -31,6 +31,7 @@ const maxSpill = 1 << 30
 
 func (c *ChangeLog) init(mgr *Manager) {
 	c.mgr, c.Log = mgr, changelog.New()
+	c.SetMaxMemory(func() int64 { return mgr.store.MaxMemory() })
 	c.OnRelease(func(bytes int64) {
 		if s := mgr.host.Server(); s != nil {
 			s.Dropped(bytes)
