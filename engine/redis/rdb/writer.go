@@ -22,6 +22,10 @@ type Writer struct {
 	Full   func(b []byte) []byte
 	FullAt int
 
+	// CompressTo, if not 0, lowers the length of the longest text that is compressed when there is a Full. Compression takes
+	// memory of that length.
+	CompressTo int
+
 	squeeze *pack.Squeezer
 	small   []byte // a text compressed
 	packed  []byte // a compact listpack in the standard form
@@ -83,7 +87,7 @@ func (w *Writer) Text(s []byte) {
 			return
 		}
 	}
-	if w.Compress && len(s) >= squeezeFrom && (w.Full == nil || len(s) <= squeezeTo) && w.squeezed(s) {
+	if w.Compress && len(s) >= squeezeFrom && (w.Full == nil || len(s) <= squeezeTo && (w.CompressTo == 0 || len(s) <= w.CompressTo)) && w.squeezed(s) {
 		return
 	}
 	w.Length(uint64(len(s)))
@@ -142,7 +146,7 @@ func (w *Writer) squeezed(s []byte) bool {
 	switch {
 	case cap(small) > keepScratch:
 		small = nil
-	case cap(small) < len(s): // it was not used, or too small
+	case cap(small) < len(s) && len(s) <= keepScratch: // it was not used, or too small
 		small = make([]byte, 0, max(2*len(s), 1<<10))
 	}
 	w.small = small

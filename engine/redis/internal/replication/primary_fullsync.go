@@ -297,7 +297,7 @@ func (p *syncPass) write(to io.Writer) error {
 	if !p.form.filtered {
 		var modules atomic.Uint32
 		saw := func(module string) { modules.Or(uint32(provenBy(module))) }
-		err := mgr.snapshots.Write(context.Background(), to, snapshot.Options{Format: p.form.dialect.format(), SawModule: saw}, p.begin)
+		err := mgr.snapshots.Write(context.Background(), to, snapshot.Options{Format: p.form.dialect.format(), SawModule: saw, Remote: !p.form.viaFile}, p.begin)
 		for _, l := range p.to {
 			l.sentModules.Store(modules.Load())
 		}

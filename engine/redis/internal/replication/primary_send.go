@@ -93,7 +93,7 @@ func (mgr *Manager) sendNow(conn *engine.Conn, handshake Handshake) error {
 // writeFor writes the snapshot that a client requested.
 func (mgr *Manager) writeFor(handshake Handshake, to io.Writer) error {
 	if !handshake.filtered {
-		return mgr.snapshots.Write(context.Background(), to, snapshot.Options{Format: mgr.dialectOf(handshake, 0).format()}, nil)
+		return mgr.snapshots.Write(context.Background(), to, snapshot.Options{Format: mgr.dialectOf(handshake, 0).format(), Remote: handshake.eofMark}, nil)
 	}
 	return mgr.snapshots.WriteFiltered(to, handshake.functions)
 }

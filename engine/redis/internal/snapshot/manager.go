@@ -1,7 +1,7 @@
 // Package snapshot writes the dataset as an RDB file or as commands while clients are served, and loads RDB files in
 // parallel. Package persistence decides when that happens and owns the files; package rdb is the codec.
 //
-// Lock order: Host.StreamLock, the store, the snapshot's lock, aside.mu.
+// Lock order: Host.StreamLock, the store, the snapshot's lock, aside.mu, spool.mu.
 package snapshot
 
 import (

@@ -23,6 +23,7 @@ import (
 type Options struct {
 	AOFBase bool   // it is the first file of an append-only log
 	Format  Format // of the replica that it is for
+	Remote  bool   // it goes to the network, so what clients hand over may wait on the disk
 	origin  Origin
 
 	// SawModule, if set, is called for each key of a type that is not built in, with the reply of TYPE. Calls may be
@@ -71,7 +72,8 @@ func (w *recordWriter) Forget() {
 func (mgr *Manager) recordWriter() recordWriter {
 	w := recordWriter{mgr: mgr, c: mgr.host.NewContext(), use: keepsUse(mgr.store.PolicyKind())}
 	w.c.Tx.SeeDue() // a client whose round began before the snapshot may still use what is due by now, and whoever reads the changes behind it has to have that
-	w.Compress, w.FullAt = mgr.shared.Compress.Bool(), SpoolBuffer
+	size := mgr.spoolSize()
+	w.Compress, w.FullAt, w.CompressTo = mgr.shared.Compress.Bool(), size.buffer, size.text
 	return w
 }
 
@@ -101,9 +103,10 @@ func (s *snapshotWriter) run(ctx context.Context, w io.Writer, began func()) (er
 	if s.rest == nil {
 		s.rest = mgr.Resting(times)
 	}
-	if s.spool, ok = mgr.newSpool(w, mgr.Resting(times)); !ok {
+	if s.spool, ok = mgr.newSpool(w, s.aux.Remote || s.slots != nil, mgr.Resting(times)); !ok {
 		return engine.ErrStopped
 	}
+	s.FullAt = s.spool.size.buffer
 	s.Full, s.Out, s.delay = s.full, s.spool.buffer(), newDelay(mgr.settings.Value("rdb-key-save-delay"))
 	apart := core.Apart{From: ApartFrom, Begin: s.beginApart, Read: s.readApart, End: s.endApart, Handed: s.handed}
 	s.beginAside()
@@ -119,7 +122,7 @@ func (s *snapshotWriter) run(ctx context.Context, w io.Writer, began func()) (er
 	defer s.tags.Release()
 	if err == nil {
 		walk.Between = s.between
-		err = walk.Run(s.ctx)
+		err = s.spool.during(walk, func() error { return walk.Run(s.ctx) })
 	}
 	if err == nil {
 		s.join()

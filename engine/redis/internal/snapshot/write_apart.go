@@ -18,8 +18,6 @@ const (
 
 	// nudgeEvery: all who wait look whether it is for them.
 	nudgeEvery = 10 * time.Millisecond
-
-	asideMost = 32 << 20 // bytes of records that others have handed over; then they wait for the walk
 )
 
 // aside takes the records of keys that are handed over, since they may not stand in the midst of what the walk writes, and who hands them over is not to wait for it. mu
@@ -28,17 +26,18 @@ type aside struct {
 	mu      sync.Mutex
 	w       recordWriter
 	records [][]byte    // full buffers of w
-	bytes   int64       // in them
+	full    bool        // the spool has no room for more: clients then wait for the walk
 	some    atomic.Bool // there are records: the walk puts them behind its own
 }
 
 func (s *snapshotWriter) beginAside() {
 	a := &s.aside
 	a.w = s.mgr.recordWriter()
-	a.w.commands, a.w.pieces = s.commands, s.pieces
+	a.w.commands, a.w.pieces, a.w.FullAt = s.commands, s.pieces, s.FullAt
 	a.w.Full = func(b []byte) []byte {
-		a.records, a.bytes = append(a.records, b), a.bytes+int64(len(b))
+		a.records = append(a.records, b)
 		a.some.Store(true)
+		a.full = !s.spool.setAside(len(a.records))
 		return s.spool.buffer()
 	}
 }
@@ -51,8 +50,11 @@ func (s *snapshotWriter) handed(db int, it core.Item) (taken bool, err error) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.bytes >= asideMost {
+	if a.full {
 		return false, nil
+	}
+	if a.w.Out == nil {
+		a.w.Out = s.spool.buffer()
 	}
 	return true, s.write(&a.w, db, it)
 }
@@ -65,7 +67,8 @@ func (s *snapshotWriter) join() {
 	if len(a.w.Out) > 0 {
 		records = append(records, a.w.Out) // it may have the end of a record
 	}
-	a.records, a.bytes, a.w.Out = nil, 0, nil
+	a.records, a.full, a.w.Out = nil, false, nil
+	s.spool.setAside(0)
 	a.some.Store(false)
 	a.w.Forget()
 	a.mu.Unlock()
