@@ -17,6 +17,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/changelog"
+	"github.com/cachesrv/cachesrv/engine/internal/buffer"
 	"github.com/cachesrv/cachesrv/engine/internal/invalidation"
 	"github.com/cachesrv/cachesrv/engine/psync"
 )
@@ -76,24 +77,42 @@ const (
 	sendAhead        = 1 << 20
 	pingInterval     = 10 * time.Second
 
-	// The replication backlog is a 20th of the memory limit, within bounds. A connected replica may lag by maxLagFactor
-	// times as much; beyond that it needs a full sync.
+	// The replication backlog is a 20th of the memory limit, within bounds.
 	backlogDivisor         = 20
 	minBacklog, maxBacklog = 1 << 20, 16 << 20
-	maxLagFactor           = 8
+
+	// A connected replica may lag by an 8th of the memory limit, within bounds; beyond that it needs a full sync. As much
+	// again may wait in a syncBuffer. Both fit beside the items if the limit is 75% of the container.
+	lagDivisor     = 8
+	minLag, maxLag = 8 << 20, 128 << 20
 )
 
-func (r *replicas) backlog() int64 {
-	limit := r.e.store.MaxMemory()
+func (r *replicas) backlog() int64 { return backlogFor(r.e.store.MaxMemory()) }
+
+func backlogFor(limit int64) int64 {
 	if limit == 0 {
 		return maxBacklog
 	}
 	return max(minBacklog, min(limit/backlogDivisor, maxBacklog))
 }
 
+func (r *replicas) lagLimit() int64 {
+	limit := r.e.store.MaxMemory()
+	if limit == 0 {
+		return maxLag
+	}
+	return max(minLag, min(limit/lagDivisor, maxLag))
+}
+
 func (r *replicas) init(e *Engine) {
 	r.e, r.log, r.stop, r.acks = e, changelog.New(), make(chan struct{}), map[*engine.Conn]replicaAck{}
 	r.log.OnRelease(e.dropped)
+	r.log.SetMaxMemory(e.store.MaxMemory)
+	e.conf.OnChange("maxmemory", func(string) {
+		if r.log.Keeps() > 0 {
+			r.log.SetBacklog(backlogFor(e.conf.Int("maxmemory"))) // the store may not have the new limit yet
+		}
+	})
 }
 
 // join registers a replica, or returns false if replicas are not accepted. The store must not be held.
@@ -243,7 +262,7 @@ func (r *replicas) resync(conn *engine.Conn, id string, has uint64, wake func())
 		if reader, err := r.log.Follow(changelog.Replica, has, wake); err == nil {
 			reader.Hold() // as after a full sync, it may lag by more than the backlog
 			reader.Seek(has)
-			reader.HoldMost(uint64(maxLagFactor * r.backlog()))
+			reader.HoldMost(uint64(r.lagLimit()))
 			r.e.log.Info("partial resync of a replica accepted", "replica", conn.Remote().String(), "offset", has)
 			conn.Push([]byte("+CONTINUE " + h.ID + "\r\n"))
 			return reader, nil
@@ -272,7 +291,11 @@ type syncBuffer struct {
 	tags *invalidation.Capture
 	most int64
 
+	pool buffer.Pool // of the pieces: one growing buffer would leave several times its size as garbage
+
 	mu   sync.Mutex // guards the fields below
+	full [][]byte   // the pieces before out, oldest first
+	size int64      // their capacity
 	out  []byte
 	item itemRecord
 }
@@ -286,19 +309,35 @@ func (c *syncBuffer) begin(e *Engine) {
 func (c *syncBuffer) add(_ int, it core.Item) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if int64(len(c.out)) > c.most {
+	if c.size > c.most {
 		return errReplicaTooSlow
+	}
+	if need := len(it.Name()) + len(it.Value()) + itemFraming; cap(c.out)-len(c.out) < need {
+		if len(c.out) > 0 {
+			c.full, c.size = append(c.full, c.out), c.size+int64(cap(c.out))
+		}
+		c.out = c.pool.Get(max(need, syncPiece))
 	}
 	c.out = changelog.AppendCommand(c.out, c.item.of(it))
 	c.out = appendTags(c.out, it.Name(), c.tags.Take(0, it.Name()))
 	return nil
 }
 
-func (c *syncBuffer) take() []byte {
+const (
+	syncPiece   = 64 << 10
+	itemFraming = 192 // bytes of a record besides its key and value, at most
+)
+
+// take removes the oldest piece; nil if there is none.
+func (c *syncBuffer) take() (b []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	b := c.out
-	c.out = nil
+	if len(c.full) == 0 {
+		b, c.out = c.out, nil
+		return b
+	}
+	b, c.full[0] = c.full[0], nil
+	c.full, c.size = c.full[1:], c.size-int64(cap(b))
 	return b
 }
 
@@ -306,7 +345,7 @@ func (c *syncBuffer) take() []byte {
 func (r *replicas) fullSync(conn *engine.Conn, wake func()) (reader *changelog.Reader, err error) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	defer cancel(nil)
-	c := &syncBuffer{most: maxLagFactor * r.backlog()}
+	c := &syncBuffer{most: r.lagLimit()}
 	var from uint64
 	snapshot, err := r.e.store.Snapshot(func() {
 		r.log.Reselect()
@@ -327,8 +366,11 @@ func (r *replicas) fullSync(conn *engine.Conn, wake func()) (reader *changelog.R
 		cancel(err)
 	}
 	send := func() {
-		if _, err := to.Write(c.take()); err != nil {
-			cancel(err)
+		for b := c.take(); b != nil && ctx.Err() == nil; b = c.take() {
+			if _, err := to.Write(b); err != nil {
+				cancel(err)
+			}
+			c.pool.Put(b)
 		}
 	}
 	snapshot.Between = send

@@ -23,7 +23,11 @@ func TestFullSyncKeepsTheTagsOfColdItems(t *testing.T) {
 	if err := snapshot.Run(context.Background()); err != nil {
 		t.Fatal(err)
 	}
-	if sent := buffer.take(); bytes.Count(sent, []byte("shop")) != 2 || bytes.Contains(sent, []byte("later")) {
+	var sent []byte
+	for piece := buffer.take(); piece != nil; piece = buffer.take() {
+		sent = append(sent, piece...)
+	}
+	if bytes.Count(sent, []byte("shop")) != 2 || bytes.Contains(sent, []byte("later")) {
 		t.Errorf("sent %q", sent)
 	}
 }
