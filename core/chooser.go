@@ -28,7 +28,10 @@ type chooser struct {
 	draws draws // in cluster mode
 	pause int64 // until when no larger samples are looked at, Unix ms
 	rand  *rand.Rand
-	_     [64]byte // the next one lies in other cache lines
+
+	chosen func(hash uint64) // is told of each victim; nil except in a Fitter
+
+	_ [64]byte // the next one lies in other cache lines
 }
 
 // evictOne removes one item.
@@ -59,6 +62,7 @@ func (ch *chooser) evictOne(s *Store, now int64) error {
 			if s.evict(c, Expired, now) {
 				s.counts.expired.Add(1)
 				s.counts.reclaimed.Add(1)
+				ch.report(c)
 			}
 			return nil
 		}
@@ -66,12 +70,19 @@ func (ch *chooser) evictOne(s *Store, now int64) error {
 			if s.evict(&ch.cands[i], Evicted, now) {
 				p.Evicted(ch.cands[i])
 				s.counts.evicted.Add(1)
+				ch.report(&ch.cands[i])
 			}
 			return nil // if it was gone already, that made room too
 		}
 	}
 	ch.pause = now + futilePause
 	return ErrFull
+}
+
+func (ch *chooser) report(c *evict.Candidate) {
+	if ch.chosen != nil {
+		ch.chosen(c.Hash)
+	}
 }
 
 // due is a candidate that is expired, nil if there is none.

@@ -23,6 +23,9 @@ type Options struct {
 	LFUDecayMin   int    // minutes, 0: 1
 	NoActiveSweep bool   // expired items are only removed when met (tests; DEBUG SET-ACTIVE-EXPIRE 0)
 
+	// Container is the memory limit of the process in bytes, 0 none. It bounds what is loaded: see Fitter.
+	Container int64
+
 	Now     func() int64 // Unix ms; nil: the system's clock
 	Seed    [2]uint64    // key of the hash; zero: random
 	dice    uint64       // … as it was given: only then do the policies draw lots that repeat, which all processors have to share

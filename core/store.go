@@ -79,6 +79,7 @@ type Store struct {
 	stop       chan struct{}
 	hurry      atomic.Bool // what is being freed is freed to the end, whatever stop says
 	file       *memoryFile // nil without
+	container  int64       // Options.Container
 	types      typeTable
 	running    sync.WaitGroup
 	closing    sync.Once
@@ -143,7 +144,7 @@ func assemble(o Options, mem *arena.Arena) (*Store, error) {
 		s.slots = uint64(SlotCount/o.Shards - 1)
 	}
 	s.sizes.shards.Store(int64(len(s.shards)) * int64(unsafe.Sizeof(shard{})))
-	s.databases = o.Databases
+	s.databases, s.container = o.Databases, o.Container
 	s.initCatalog(spaces(o.Databases))
 	s.clock.Store(s.now())
 	if err := s.evictor.init(s, o); err != nil {

@@ -66,6 +66,7 @@ func (e *Engine) follow(host, port string, grouped bool) {
 	} else {
 		r.log = changelog.New()
 		r.log.OnRelease(e.dropped)
+		r.log.SetMaxMemory(e.store.MaxMemory)
 		_ = r.resetPosition() // a new log has no readers
 	}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -76,6 +77,7 @@ func (e *Engine) follow(host, port string, grouped bool) {
 
 // Load implements engine.Engine. There is no file to load, but the server may join a group or start replicating.
 func (e *Engine) Load(done func(error)) {
+	e.fitRestored()
 	if e.group.on {
 		done(e.group.join())
 		return

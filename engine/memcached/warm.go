@@ -2,7 +2,11 @@
 
 package memcached
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+
+	"github.com/cachesrv/cachesrv/engine/changelog"
+)
 
 // Memo is the moment of a flush_all that was still to come, in Unix ms, 0 none, and the list of nodes, its flags in front.
 // A member of a group adds its position. Call it after Close.
@@ -33,4 +37,22 @@ func (e *Engine) recall(memo []byte) {
 	tx.Enter()
 	defer tx.Leave()
 	e.flusher.resume(tx)
+}
+
+// fitRestored evicts items of the memory file if they exceed the container. The rest is not the data of any replication
+// position, so a member needs a full sync, and loses an election to any member that has a position.
+func (e *Engine) fitRestored() {
+	fit := e.store.NewFitter("")
+	if err := fit.FitRestored(); err != nil { // the store has refused a file for which this was foreseeable
+		e.log.Warn("the items in the memory file may exceed the container", "error", err)
+	}
+	if fit.Evicted() == 0 {
+		return
+	}
+	fit.Finish()
+	e.log.Warn("items were evicted while loading, because the memory file does not fit the container's memory limit",
+		"evicted", fit.Evicted(), "kept", e.store.Items(), "limit", e.store.Container(), "policy", e.store.Policy())
+	if e.group.on {
+		_ = e.replicas.log.Adopt(changelog.History{}, 0, -1) // a new log has no readers
+	}
 }

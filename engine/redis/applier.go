@@ -47,6 +47,8 @@ type Applier struct {
 	c    *client
 	late bool // skip Pub/Sub messages: they were delivered when they were recorded
 
+	fit *core.Fitter // of an append-only file at startup, else nil: see applier_evicted.go
+
 	group  *transaction     // the commands queued since MULTI; nil outside a transaction
 	later  []replay.Command // those of the window after the current one
 	inside int              // commands since the store was entered
@@ -127,6 +129,7 @@ func (a *Applier) run(list []replay.Command) error {
 	}
 	if a.inside > 0 {
 		a.c.Tx.Spill()
+		return a.fit.Fit(a.c.Tx)
 	}
 	return nil
 }
@@ -259,7 +262,7 @@ func (a *Applier) one(r *replay.Command) error {
 		c.Args, c.run.start = r.Words, began // the duration of EXEC covers the whole transaction
 		a.ends(cmd, size)
 	case cmd.Flags&(command.Write|command.MayReplicate|command.Applied) == 0:
-		if cmd.Full != "ping" && cmd.Full != "replconf" { // these are part of every replication stream
+		if cmd.Flags&command.Heartbeat == 0 {
 			a.Passed.Add(r.From, cmd.Full)
 		}
 		a.show(cmd)
@@ -302,6 +305,11 @@ func (a *Applier) idle(r *replay.Command) {
 func (a *Applier) command(cmd *command.Row, at int64) error {
 	c := a.c
 	c.Cmd = cmd
+	if a.fit.Evicted() > 0 {
+		if skip, err := a.lockAndSkip(cmd); skip || err != nil {
+			return err
+		}
+	}
 	for {
 		c.W.Out = c.W.Out[:0]
 		switch err := c.execute(cmd); {
@@ -345,7 +353,7 @@ func (a *Applier) exec(at int64) error {
 	a.group = nil
 	defer a.c.discard()
 	for {
-		if t.roams {
+		if t.roams || a.c.replaySpills(t) {
 			var err error
 			a.c.Tx.Exclusive(func() { err = a.all(t, at) })
 			return err
@@ -369,6 +377,14 @@ func (a *Applier) all(t *transaction, at int64) (wrong error) {
 		a.begins(q.Cmd)
 		c.Args, c.Cmd, rest = rest[:q.Words:q.Words], q.Cmd, rest[q.Words:]
 		c.findKeys(q.Cmd)
+		if a.fit.Evicted() > 0 {
+			var skip bool
+			if skip, wrong = a.skipsEvicted(q.Cmd); wrong != nil {
+				break
+			} else if skip {
+				continue
+			}
+		}
 		c.W.Out = c.W.Out[:0]
 		if err := c.perform(q.Cmd); err != nil {
 			if a.Strict || isUnreadable(err) {

@@ -33,7 +33,7 @@ func (k persistenceHost) LoadSnapshot(r io.Reader, how persistence.Loading) (end
 	// expired key that is skipped here.
 	how.Expired = how.Expired || k.repl.StartsAsReplica() || len(k.repl.Primary.Former()) > 0
 	l := k.snapshots.NewLoader(how)
-	l.OnAux = k.repl.Origin.ReadAux
+	l.OnAux, l.Fit = k.repl.Origin.ReadAux, k.data.Fitter()
 	if _, err := l.Load(r); err != nil {
 		return 0, err
 	}
@@ -52,7 +52,7 @@ func (k persistenceHost) Unfollow()                  { k.repl.Changes.RemoveRead
 // Applier runs the records of an append-only file.
 func (k persistenceHost) Applier() persistence.Applier {
 	a := k.NewApplier(0)
-	a.late, a.c.Tx.Cause = true, core.CauseLoad
+	a.late, a.fit, a.c.Tx.Cause = true, k.data.Fitter(), core.CauseLoad
 	return a
 }
 

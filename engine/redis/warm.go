@@ -66,6 +66,9 @@ func (e *Engine) resume() bool {
 	}
 	err := e.recall(warm.Memo)
 	if err == nil {
+		if err := e.data.Fitter().FitRestored(); err != nil { // the store has refused a file for which this was foreseeable
+			e.log.Warn("The data in the memory file may exceed the container", "error", err)
+		}
 		e.repl.ResumeHistory()
 		return true
 	}

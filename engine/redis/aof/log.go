@@ -187,6 +187,9 @@ func (l *Log) supervise(run func()) {
 // pending is how many bytes of the stream are not written.
 func (l *Log) pending() int64 { return int64(l.changes.End() - l.in.Written()) }
 
+// Pending is how many bytes of records wait in memory for the file.
+func (l *Log) Pending() int64 { return l.pending() }
+
 // Synced is the position up to which everything is on the disk.
 func (l *Log) Synced() uint64 { return l.in.Synced() }
 

@@ -79,7 +79,8 @@ func (a *appendOnly) resume(m *aof.Manifest) error {
 	a.sweepOthers()
 	a.ages(m)
 	a.keepManifest(m)
-	if len(m.Incrs) == 0 {
+	if len(m.Incrs) == 0 || e.fit.Evicted() > 0 {
+		e.fit.Finish()
 		return a.create()
 	}
 	last := m.Incrs[len(m.Incrs)-1].Name

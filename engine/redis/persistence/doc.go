@@ -20,6 +20,11 @@
 // that runs ahead, and gives the records to an applier. What stands between MULTI and EXEC is one step, and an unfinished transaction at the end is
 // cut.
 //
+// # Data that exceeds the container
+//
+// The start evicts, or fails with the files unchanged (core.Fitter). After evictions the append-only file is rewritten before
+// anything is appended: new records would otherwise be replayed on keys that their clients found absent.
+//
 // # A disk that does not answer
 //
 // What is loaded is read by goroutines of their own (load_file.go), so the end of the server waits for no read. Nothing else is abandoned: a write,
@@ -118,6 +123,8 @@ type Engine struct {
 	disk     *watch.FS // Files: what it has not answered
 
 	port, tlsPort int64 // of the start: see OwnFile
+
+	fit *core.Fitter // see Fitter
 
 	background background
 	saves      saves

@@ -9,6 +9,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
 )
 
@@ -69,6 +70,8 @@ func (e *Engine) EndLoading() {
 
 // loadData loads what this server keeps its data in, unless it stayed in the memory file. An append-only log, where there is one, takes precedence over the snapshot: its place is here.
 func (e *Engine) loadData() error {
+	e.fit = e.store.NewFitter("")
+	defer func() { e.fit = nil }()
 	load := e.loadPlaced
 	if e.settings.Bool("appendonly") {
 		load = e.aof.open
@@ -78,6 +81,11 @@ func (e *Engine) loadData() error {
 	if err := load(); err != nil {
 		return err
 	}
+	if n := e.fit.Evicted(); n > 0 {
+		e.fit.Finish()
+		e.log.Warn("Keys were evicted while loading, because the dataset does not fit the container's memory limit",
+			"evicted", n, "kept", e.store.Items(), "limit", e.store.Container(), "policy", e.store.Policy())
+	}
 	e.lockSnapshot()
 	e.saves.base.Store(e.server.Changes())
 	if !e.StartLoop("aof", e.aof.keep) {
@@ -85,6 +93,9 @@ func (e *Engine) loadData() error {
 	}
 	return nil
 }
+
+// Fitter keeps the data that is loaded at startup within the container. It is nil at any other time, and without a container.
+func (e *Engine) Fitter() *core.Fitter { return e.fit }
 
 // loadPlaced loads the snapshot as all data that there is.
 func (e *Engine) loadPlaced() error {

@@ -43,6 +43,7 @@ type Replica struct {
 	inherited bool         // the data belongs to a history that a primary may know
 	unique    bool         // the data predates replication, and is saved once before it is replaced
 	restored  bool         // the data was loaded with its replication position and has not changed since
+	partial   bool         // keys were evicted while it was loaded, and the server has no role yet
 	requested bool         // a client chose the primary, and there has been no full sync since
 
 	diverged  string            // why the stream could not be applied; "" again after a full sync or a promotion
@@ -167,8 +168,8 @@ func (f *Replica) Demote() {
 	mgr.alert.Or(command.AlertReplica) // setForeign waits for writes that have already passed this check
 	whole := mgr.Changes.setForeign(true)
 	f.mu.Lock()
-	f.inherited = whole || f.restored
-	f.restored = false
+	f.inherited = (whole || f.restored) && !f.partial
+	f.restored, f.partial = false, false
 	f.mu.Unlock()
 	mgr.host.Demoted()
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/config/cgroup"
+	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/changelog"
 	"github.com/cachesrv/cachesrv/engine/psync"
@@ -61,6 +62,7 @@ func (l *primaryLink) fullResync(conn *psync.Conn, a *psync.Answer, hello *psync
 	began := time.Now()
 	if err := engine.Catch("full sync", l.mgr.log, func() error { return c.receive(t) }); err != nil {
 		c.abort()
+		c.noteOversize(err)
 		return fmt.Errorf("full sync failed: %w", err)
 	}
 	if err := engine.Catch("full sync", l.mgr.log, func() error { return c.install(hello) }); err != nil {
@@ -69,6 +71,19 @@ func (l *primaryLink) fullResync(conn *psync.Conn, a *psync.Answer, hello *psync
 	}
 	l.mgr.log.Info("Full sync completed: the primary's data is loaded", "keys", c.loader.Keys.Load(), "took", time.Since(began).Round(time.Millisecond).String())
 	return nil
+}
+
+// noteOversize handles a dataset that did not fit the container. If the old data was in its way, the next attempt
+// discards that first. Otherwise the replica has a fault, and retries at growing intervals.
+func (c *fullSync) noteOversize(err error) {
+	var oversize *core.OversizeError
+	switch {
+	case !errors.As(err, &oversize):
+	case c.direct:
+		c.l.f.setDiverged("full sync failed: " + oversize.Error())
+	default:
+		c.l.crowded = true
+	}
 }
 
 // heartbeat sends the primary a keepalive newline every second while no acknowledgements are sent.
@@ -93,10 +108,15 @@ func (c *fullSync) receive(t *psync.Transfer) error {
 	c.dropStaged()
 	c.loader = mgr.snapshots.NewLoader(persistence.Loading{Size: max(t.Size, 0), Expired: true})
 	c.loader.Staged, c.loader.OnAux = true, c.onAux
+	c.loader.Fit = mgr.store.NewFitter("a replica does not evict. Give it the memory limit of its primary")
+	var err error
 	if _, can := mgr.store.Beside(0); !can {
-		if err := c.discardOld("too many databases to stage a second copy of each"); err != nil {
-			return err
-		}
+		err = c.discardOld("too many databases to stage a second copy of each")
+	} else if c.l.crowded {
+		err = c.discardOld(noRoomForBoth)
+	}
+	if err != nil {
+		return err
 	}
 	c.file = mgr.data.Receive()
 	rest, err := c.loader.Load(io.TeeReader(t, c.file))
@@ -127,11 +147,13 @@ func (c *fullSync) onAux(name, value string) error {
 	}
 	need, _ := strconv.ParseInt(value, 10, 64)
 	limit := cgroup.Available(os.DirFS("/"))
-	if need <= 0 || limit == 0 || c.l.mgr.store.Memory().Mapped+need+need/8 <= limit {
+	if need <= 0 || limit == 0 || c.l.mgr.store.Memory().Mapped+need+need/8 <= core.DataLimit(limit) {
 		return nil
 	}
-	return c.discardOld("not enough memory for both datasets")
+	return c.discardOld(noRoomForBoth)
 }
+
+const noRoomForBoth = "not enough memory for both datasets"
 
 // discardOld discards the old data before the new data is loaded.
 func (c *fullSync) discardOld(why string) error {
@@ -220,7 +242,7 @@ func (c *fullSync) install(hello *psync.Hello) error {
 	f.repaired()
 	mgr.Primary.times.reset()
 	mgr.Primary.ackRequested.Store(0) // the offset may have fallen
-	c.l.own = false
+	c.l.own, c.l.crowded = false, false
 	if c.direct {
 		mgr.data.EndLoading()
 	}

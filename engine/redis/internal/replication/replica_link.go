@@ -63,6 +63,7 @@ type primaryLink struct {
 	failure atomic.Pointer[string] // why the last attempt has ended
 	refusal atomic.Pointer[string] // why a full sync from this primary is refused; nil if it is not
 	valkey  bool                   // the last full sync was written by Valkey; owned by the link's goroutine
+	crowded bool                   // a full sync did not fit beside the old data; likewise
 	repairs syncBackoff            // full syncs after writes that could not be applied
 
 	proof *psync.Proof // of the last handshake, outside of a group

@@ -10,6 +10,7 @@ import (
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/changelog"
+	"github.com/cachesrv/cachesrv/engine/internal/buffer"
 	"github.com/cachesrv/cachesrv/engine/psync"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
@@ -47,6 +48,7 @@ func (l *primaryLink) stream(conn *psync.Conn) error {
 			if applyErr := s.apply(); applyErr != nil {
 				return applyErr
 			}
+			l.awaitFile()
 			if l.tries = 0; l.ackWanted {
 				l.ackWanted = false
 				err = errors.Join(err, l.sendAck(conn))
@@ -55,6 +57,19 @@ func (l *primaryLink) stream(conn *psync.Conn) error {
 		if err != nil {
 			return err
 		}
+	}
+}
+
+// awaitFile pauses the stream while the append-only file is so far behind that the container may run out of memory. The
+// primary keeps the stream on its disk meanwhile.
+func (l *primaryLink) awaitFile() {
+	store := l.mgr.store
+	if store.Container() == 0 {
+		return
+	}
+	most := max(buffer.Allowance(store.MaxMemory()), store.Container()/64)
+	for file := l.mgr.data.Log(); file != nil && file.Good() && file.Pending() > most && !l.over(); file = l.mgr.data.Log() {
+		time.Sleep(time.Millisecond)
 	}
 }
 

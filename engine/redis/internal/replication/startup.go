@@ -25,6 +25,10 @@ func (mgr *Manager) CurrentOrigin() (o snapshot.Origin) {
 // because replicas may have received changes that it lost when it stopped.
 func (mgr *Manager) ResumeHistory() {
 	o := &mgr.Origin
+	if mgr.data.Fitter().Evicted() > 0 { // the data is not that of its position any more: other servers need a full sync
+		*o = snapshot.Origin{Foreign: o.Foreign}
+		mgr.Replica.markPartial()
+	}
 	if !o.Known() {
 		return
 	}
@@ -96,6 +100,14 @@ func (mgr *Manager) markRestored(elsewhere bool) {
 	defer f.mu.Unlock()
 	f.restored = mgr.Origin.Known()
 	f.unique = !elsewhere && mgr.HasKeys()
+}
+
+// markPartial records that keys were evicted while loading. The server then joins its group without a position, so that
+// an election prefers any server that has one.
+func (f *Replica) markPartial() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.partial = f.mgr.StartsAsReplica()
 }
 
 func (mgr *Manager) HasKeys() bool { return mgr.store.Items() > 0 }

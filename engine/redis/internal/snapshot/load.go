@@ -26,6 +26,7 @@ type Loader struct {
 	persistence.Loading
 	Staged bool                           // into the databases beside those that are served; the functions and auxiliary records are left to the caller
 	OnAux  func(name, value string) error // of what the file says of itself, before there are keys; may be nil
+	Fit    *core.Fitter                   // keeps the data within the container; may be nil
 
 	File    rdb.FileReader
 	chunks  chan *rdb.Chunk
@@ -135,6 +136,7 @@ func (l *Loader) aux(name, value string) error {
 	case "used-mem":
 		n, _ := strconv.ParseInt(value, 10, 64)
 		l.mgr.data.Progress.Took(n)
+		l.Fit.Announce(n)
 	case "redis-ver":
 		l.mgr.log.Info("Loading RDB produced by version " + command.CString([]byte(value), 64))
 	}
@@ -144,8 +146,14 @@ func (l *Loader) aux(name, value string) error {
 // recordBytes is what a key takes in a file at least, as far as tables are prepared: no file has more of them made than are 3/4 of its length.
 const recordBytes = 16
 
+// keyBytes is about what the smallest key takes in memory.
+const keyBytes = 48
+
 // sizes prepares tables for the keys that a database is said to have.
 func (l *Loader) sizes(db, keys, _ uint64) error {
+	if container := l.mgr.store.Container(); container > 0 { // tables for keys that cannot fit would displace those that can
+		keys = min(keys, uint64(max(container/keyBytes-l.announced, 0)))
+	}
 	if n := min(int64(min(keys, 1<<40)), l.Size/recordBytes-l.announced); n >= minReserve {
 		l.announced += n
 		l.inStore(func(tx *core.Tx) { tx.Reserve(l.place(int(db)), n) })
@@ -288,7 +296,9 @@ func (l *Loader) store(c *command.Context, d *rdb.Decoder, b *keyBatch, chunk *r
 				return &rdb.Damage{At: rec.At, What: err.Error(), Key: string(rec.Key)}
 			}
 			l.Keys.Add(1)
-			c.Tx.Spill()
+			if err := l.makeRoom(c); err != nil {
+				return err
+			}
 		}
 	}
 }
@@ -305,8 +315,16 @@ func (l *Loader) place(db int) int {
 func (l *Loader) flush(c *command.Context, b *keyBatch) error {
 	n, err := l.storeBatch(c, b)
 	l.Keys.Add(int64(n))
+	if err != nil {
+		return err
+	}
+	return l.makeRoom(c)
+}
+
+// makeRoom moves values to the disk tier, and evicts if the data still exceeds the container.
+func (l *Loader) makeRoom(c *command.Context) error {
 	c.Tx.Spill()
-	return err
+	return l.Fit.Fit(c.Tx)
 }
 
 // put stores the value that d holds.
