@@ -59,6 +59,9 @@ func (l *Loader) Load(r io.Reader) (rest io.Reader, err error) {
 		defer mgr.store.Filling(false)
 	}
 	workers := runtime.GOMAXPROCS(0)
+	if container := mgr.store.Container(); container > 0 {
+		workers = min(workers, max(int(container/containerPerWorker), 2))
+	}
 	l.chunks = make(chan *rdb.Chunk, workers)
 	for range workers {
 		l.wait.Add(1)
@@ -86,6 +89,9 @@ func (l *Loader) Load(r io.Reader) (rest io.Reader, err error) {
 	}
 	return l.File.Rest(), nil
 }
+
+// containerPerWorker keeps the chunks of the workers within what core.DataLimit leaves.
+const containerPerWorker = 128 << 20
 
 // fillingFrom is the length of a file from which its data is worth large pages: of a smaller one what the last of them has to spare would count.
 const fillingFrom = 32 << 20

@@ -6,6 +6,7 @@ package snapshot
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -44,6 +45,8 @@ type Manager struct {
 	table     *command.Table
 	data      *persistence.Engine
 	functions *scriptstore.Functions
+
+	idleRegion atomic.Pointer[region] // nil while a spool uses it
 
 	Stats Progress
 }

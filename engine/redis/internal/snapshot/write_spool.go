@@ -23,6 +23,9 @@ const (
 	SpoolCalm   = 16 // buffers that wait before the walk does, which then holds no lock
 )
 
+// bufferSlack is room for small things, which are written without a look at the buffer.
+const bufferSlack = 4096
+
 // spoolSize is the shape of a spool, which scales with maxmemory.
 type spoolSize struct {
 	buffer int // bytes
@@ -54,7 +57,8 @@ type spool struct {
 	size     spoolSize
 	overflow *overflow // nil for the disk
 	memory   *budget.Reservation
-	rest     func() // called between writes, see Resting
+	region   *region // may be nil
+	rest     func()  // called between writes, see Resting
 	began    time.Time
 	done     chan struct{}
 	err      error // of the writer, once done is closed
@@ -93,6 +97,7 @@ type Progress struct {
 func (mgr *Manager) newSpool(w io.Writer, remote bool, rest func()) (*spool, bool) {
 	s := &spool{out: w, size: mgr.spoolSize(), memory: mgr.shared.Working.New(), rest: rest, began: time.Now(), done: make(chan struct{}), overflows: remote}
 	s.changed.L, s.granted = &s.mu, 2*s.size.calm
+	s.region = mgr.takeRegion(s.size)
 	if remote {
 		s.overflow = &overflow{mgr: mgr}
 	}
@@ -237,10 +242,12 @@ func (s *spool) buffer() (b []byte) {
 	s.mu.Lock()
 	if last := len(s.free) - 1; last >= 0 {
 		b, s.free = s.free[last], s.free[:last]
+	} else {
+		b = s.region.cut(s.size.buffer + bufferSlack)
 	}
 	s.mu.Unlock()
 	if b == nil {
-		b = make([]byte, 0, s.size.buffer+4096) // small things are written without a look at the buffer
+		b = make([]byte, 0, s.size.buffer+bufferSlack)
 	}
 	return b
 }
@@ -262,6 +269,7 @@ func (mgr *Manager) closeSpool(s *spool) error {
 	s.mu.Unlock()
 	<-s.done
 	s.overflow.close()
+	mgr.returnRegion(s.region)
 	s.memory.Release()
 	mgr.Stats.LastPeak.Store(s.peak.Load())
 	mgr.Stats.Spool.CompareAndSwap(s, nil)
