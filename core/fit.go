@@ -13,7 +13,7 @@ import (
 // DataLimit returns how much of a container's memory a dataset can take. The rest is for the program, the buffers of
 // loading, and partly filled pages.
 func DataLimit(container int64) int64 {
-	return container - min(14<<20, container/4) - container/64
+	return container - min(16<<20, container/4) - container/64
 }
 
 // OversizeError reports a dataset that does not fit the container.

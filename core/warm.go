@@ -64,7 +64,7 @@ func openWarm(o Options) (*Store, error) {
 	switch {
 	case err == nil:
 		m.warm.Restored, m.warm.Took = true, time.Since(began)
-	case errors.Is(err, ErrNoAddresses):
+	case errors.Is(err, ErrNoAddresses), errors.As(err, new(*OversizeError)):
 		m.close()
 		return nil, err
 	case err != errNew:
@@ -242,6 +242,9 @@ func (s *Store) load(r *ledger.Reader, m *memoryFile, databases int) error {
 	s.loadSpaces(r, databases)
 	var before evict.Policy
 	if r.Err() == nil {
+		if err := s.checkRestored(m); err != nil {
+			return err
+		}
 		before = s.loadPolicy(r)
 	}
 	r.Section("memo")

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/cachesrv/cachesrv/config"
+	"github.com/cachesrv/cachesrv/config/cgroup"
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/core/vfs"
 	"github.com/cachesrv/cachesrv/engine"
@@ -259,6 +260,7 @@ func openStore(s *config.Settings, log hclog.Logger) (*core.Store, error) {
 		Spawn:         func(name string, f func()) { engine.Go(name, log, f) },
 		File:          absolutePath(s.Get("memory-file")),
 		Identity:      identity(s),
+		Container:     cgroup.Memory(os.DirFS("/")),
 		Later:         true,
 	})
 	if err != nil && s.Get("memory-file") != "" {
