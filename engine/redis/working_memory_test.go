@@ -28,6 +28,8 @@ func (r *rig) exhaustBudget() (release func()) {
 
 const fillCollections = `local pad = string.rep('x', 1000)
 	redis.call('set', 'string', string.rep(pad, 300))
+	redis.call('hset', 'hash', 'big', string.rep(pad, 300))
+	redis.call('rpush', 'large', string.rep(pad, 300))
 	for i = 1, 300 do
 		redis.call('rpush', 'list', pad..i)
 		redis.call('hset', 'hash', i, pad)
@@ -48,7 +50,8 @@ func TestRequestsWaitForWorkingMemory(t *testing.T) {
 		admin.expect(":1\r\n", "eval", fillCollections, "0")
 	}
 	for _, request := range []string{"get string", "getdel string", "getset string v", "set string v get", "getex string pxat 1", "mget none string",
-		"dump string", "lrange list 0 -1", "lpop list 200", "blmpop 0 1 list right count 200", "sort list alpha store sorted", "hgetall hash",
+		"dump string", "lrange list 0 -1", "lpop list 200", "blmpop 0 1 list right count 200", "sort list alpha store sorted", "hgetall hash", "hgetdel hash fields 2 big 1", "rpop large", "lmove large list left left",
+
 		"zunion 1 zset", "zpopmin zset 200", "zmpop 1 zset max count 200", "xrange stream - +", "xread streams stream 0"} {
 		words := strings.Fields(request)
 		reset()

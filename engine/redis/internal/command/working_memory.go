@@ -47,8 +47,8 @@ func (c *Context) RepeatedElement() error {
 	return c.ReserveReply(0)
 }
 
-// ReplyGrew is ReserveReply(0) for a command that has begun to change data, and so cannot be repeated. It may wait,
-// with the keys locked. The command must have called AwaitTurn.
+// ReplyGrew is ReserveReply(0) for a command that cannot be abandoned, as when it has begun to change data. It may
+// wait, with the keys locked. The command must have called AwaitTurn.
 func (c *Context) ReplyGrew() {
 	if int64(len(c.W.Out)) > max(c.Working.Reply, budget.Free) {
 		_ = c.coverReply(0, true) // an atomic reservation does not fail

@@ -133,7 +133,7 @@ func cmdSCANDUMP(c *command.Context) error {
 	default:
 		chunk = chunk[:min(len(chunk), sketch.MaxChunk)]
 		c.Integer(int64(iterator) + int64(len(chunk)))
-		c.Bulk(chunk)
+		return c.Value(chunk)
 	}
 	return nil
 }

@@ -68,14 +68,17 @@ func cmdHGET(c *command.Context) error {
 }
 
 // replyField replies a field's value.
-func replyField(c *command.Context, h *value.Hash, name []byte) (ok bool) {
+func replyField(c *command.Context, h *value.Hash, name []byte) (ok bool, err error) {
 	v, ok := h.Get(name)
-	if ok {
-		c.Elem(v)
-	} else {
+	if !ok {
 		c.Null()
+		return false, nil
 	}
-	return ok
+	if err := c.ReserveReply(int64(len(v.Text))); err != nil {
+		return false, err
+	}
+	c.Elem(v)
+	return true, nil
 }
 
 // HMGET key field [field …]
@@ -89,11 +92,11 @@ func cmdHMGET(c *command.Context) error {
 	c.Array(len(c.Args) - 2)
 	for i, name := range c.Args[2:] {
 		mark := len(c.W.Out)
-		if replyField(c, &h, name); r.Over(c, c.Args[2:], i, mark) {
-			return command.ErrReplyTooLong
-		}
-		if err := c.ReserveReply(0); err != nil {
+		if _, err := replyField(c, &h, name); err != nil {
 			return err
+		}
+		if r.Over(c, c.Args[2:], i, mark) {
+			return command.ErrReplyTooLong
 		}
 	}
 	return nil

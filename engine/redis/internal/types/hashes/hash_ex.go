@@ -44,7 +44,11 @@ func cmdHGETDEL(c *command.Context) error {
 	}
 	c.Array(len(fields))
 	for _, field := range fields {
-		if replyField(c, &h, field) {
+		found, err := replyField(c, &h, field)
+		if err != nil { // only before the first change
+			return err
+		}
+		if found {
 			c.Changed(h.Delete(field))
 			c.ChangedField(field)
 		}
@@ -96,7 +100,11 @@ func cmdHGETEX(c *command.Context) error {
 	c.Array(len(fields))
 	var done [][]byte
 	for _, field := range fields {
-		if !replyField(c, &h, field) || !change {
+		var found bool
+		if found, err = replyField(c, &h, field); err != nil { // only before the first change
+			return err
+		}
+		if !found || !change {
 			continue
 		}
 		if _, old, _ := h.Look(field); persist && old == 0 {

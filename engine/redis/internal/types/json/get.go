@@ -244,10 +244,14 @@ func cmdTYPE(r *request) error {
 
 // JSON.OBJKEYS key [path]
 func cmdOBJKEYS(r *request) error {
+	if err := r.AwaitTurn(); err != nil {
+		return err
+	}
 	return r.inspect(inspection{kind: jsondoc.Object, wrongKind: errNoObject, noKey: errNoKey}, func(v jsondoc.Value) {
 		r.Array(v.Len())
 		for it := v.Iter(); it.Next(); {
 			r.Bulk(it.Name())
+			r.ReplyGrew()
 		}
 	})
 }

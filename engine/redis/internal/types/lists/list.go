@@ -187,7 +187,11 @@ func takeOne(c *command.Context, l *value.List, k int, front bool) error {
 	if !front {
 		at = l.Len() - 1
 	}
-	c.Elem(l.At(at))
+	e := l.At(at)
+	if err := c.ReserveReply(int64(len(e.Text))); err != nil {
+		return err
+	}
+	c.Elem(e)
 	if err := l.Delete(at, 1); err != nil {
 		return command.StoreError(err)
 	}

@@ -74,6 +74,9 @@ func moveElem(c *command.Context, fromLeft, toLeft bool) error {
 		at = src.Len() - 1
 	}
 	e := src.At(at)
+	if err := c.ReserveReply(int64(len(e.Text))); err != nil {
+		return err
+	}
 	c.Elem(e)
 	if same {
 		if fromLeft != toLeft && src.Len() > 1 {
