@@ -14,8 +14,10 @@ import (
 // ownFields are those that only our server has.
 var ownFields = map[string]string{
 	"cachesrv_version": "which program it is", "used_memory": "what the limit is compared with", "mapped_memory": "what the arena holds of the system",
-	"maxmemory_policy": "the policies that the original has not",
-	"health_ready":     "conditions", "health_conditions": "conditions", "health_election": "conditions", "health_step_down": "conditions",
+	"maxmemory_policy":      "the policies that the original has not",
+	"working_memory_budget": "working memory", "working_memory_used": "working memory", "working_memory_peak": "working memory",
+	"working_memory_waits": "working memory", "working_memory_wait_ms": "working memory",
+	"health_ready": "conditions", "health_conditions": "conditions", "health_election": "conditions", "health_step_down": "conditions",
 }
 
 // numberInField is a size class or a socket in a field's name: they have other numbers here, and there are more or fewer of them.
