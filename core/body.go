@@ -82,7 +82,7 @@ func (t *Tx) Edit(db int, k Key, it Item) Edit {
 	t.mustHold(k)
 	t.beforeChange(db, k, it, Edited)
 	ks := t.s.space(db, k)
-	ks.changing(ks.tab.Index(k.Hash))
+	ks.changing(ks.tab.Index(k.Hash), it.ref)
 	return Edit{Root: it.Value(), ks: ks, before: it.Owned()}
 }
 

@@ -13,7 +13,7 @@ func (t *Tx) Patch(db int, k Key, it Item) []byte {
 	}
 	t.beforePatch(db, k, it, Edited)
 	ks := t.s.space(db, k)
-	ks.changing(ks.tab.Index(k.Hash))
+	ks.changing(ks.tab.Index(k.Hash), it.ref)
 	return it.Value()
 }
 

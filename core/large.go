@@ -114,7 +114,7 @@ func (t *Tx) resizeLarge(db int, p *table.Probe, it Item, k Key, sh shape) (Item
 // enlarge gives an item with a gap a block of need bytes or more, as spare capacity. The zero Item: no memory.
 func (t *Tx) enlarge(db int, p *table.Probe, it Item, k Key, need int) Item {
 	s, ks, used, had := t.s, t.s.space(db, k), len(it.b), it.Size()
-	ks.changing(p.Index())
+	ks.changing(p.Index(), it.ref)
 	// A value that grows by much at once gets nothing in advance: its copy is paid for.
 	advance := t.affordable(k, max(used+used/spareShare-need, 0), need-had)
 	size, ref := arena.SizeOf(need+min(advance, extendStep)), it.ref
@@ -175,7 +175,7 @@ func (t *Tx) moveLarge(db int, k Key, toDB int, to Key, v Value, sh shape) error
 	t.beforeMove(db, k, it, toDB, to)
 	q, empty := s.lookup(toDB, to)
 	from, into := s.space(db, k), s.space(toDB, to)
-	from.changing(p.Index())
+	from.changing(p.Index(), it.ref)
 	from.leaves(it)
 	into.leaves(empty)
 	sh.writeHead(it.b, &v)

@@ -119,19 +119,12 @@ func (s *Store) seek(db int, k Key, p *table.Probe) Item {
 	return Item{}
 }
 
-// changing must be called before the content of a bucket changes: it hands it to the snapshot that has not seen it yet.
-func (ks *keyspace) changing(bucket int) {
-	if ks.walk != nil {
-		ks.walk.hand(ks, bucket)
-	}
-}
-
 // remove takes the item that p stands on out of the keyspace and frees it. p is used up.
 func (s *Store) remove(ks *keyspace, p *table.Probe, it Item) { s.removeWith(ks, p, it, s.disown) }
 
 // removeWith is remove with another way to free what the item owns.
 func (s *Store) removeWith(ks *keyspace, p *table.Probe, it Item, disown func(Item)) {
-	ks.changing(p.Index())
+	ks.changing(p.Index(), it.ref)
 	marked, timed := p.Marked(), it.Timed()
 	before := ks.tab.Bytes()
 	ks.tab.Remove(p)
@@ -184,7 +177,7 @@ func (s *Store) gone(ks *keyspace, db int, p *table.Probe, it Item, why RemoveRe
 // goneFor is gone for a Tx, which may be replaying a journal.
 func (s *Store) goneFor(replays bool, ks *keyspace, db int, p *table.Probe, it Item, why RemoveReason) {
 	if s.observerList.Load() != nil {
-		ks.changing(p.Index()) // a snapshot gets the key while observers still have their state of it
+		ks.changing(p.Index(), it.ref) // a snapshot gets the key while observers still have their state of it
 		s.reportRemoval(db, it, why, replays)
 	}
 	if s.journal != nil {

@@ -70,7 +70,7 @@ func (t *Tx) insert(db int, ks *keyspace, k Key, v *Value, sh shape) error {
 	sh.writeHead(it.b, v)
 	sh.fill(it.b, k.Name, v.Bytes)
 	it.setAccess(s.evictor.current().Insert(k.Hash, uint32(n), v.ExpireAt))
-	ks.changing(ks.tab.Index(k.Hash))
+	ks.changing(ks.tab.Index(k.Hash), 0)
 	before := ks.tab.Bytes()
 	if !ks.tab.Insert(k.Hash, ref, v.ExpireAt != 0) {
 		s.mem.Free(ref, n)
@@ -120,7 +120,7 @@ func (t *Tx) rewrite(db int, p *table.Probe, it Item, k Key, v *Value, sh shape)
 	}
 	if fits {
 		if s.walk != nil {
-			ks.changing(p.Index())
+			ks.changing(p.Index(), it.ref)
 		}
 		if n > old {
 			s.mem.Resized(ref, old, n)
@@ -135,7 +135,7 @@ func (t *Tx) rewrite(db int, p *table.Probe, it Item, k Key, v *Value, sh shape)
 			ks.comes(it)
 			return nil, ErrNoMemory
 		}
-		ks.changing(p.Index())
+		ks.changing(p.Index(), it.ref)
 		b := s.mem.Bytes(ref, n)
 		sh.fill(b, k.Name, v.Bytes)
 		s.mem.Free(it.ref, old)
@@ -217,7 +217,7 @@ func (t *Tx) SetExpire(db int, k Key, at int64) bool {
 // moveExpire changes the expiry of an item that has one.
 func (t *Tx) moveExpire(ks *keyspace, bucket int, k Key, it Item, at int64) {
 	old := it.ExpireAt()
-	ks.changing(bucket)
+	ks.changing(bucket, it.ref)
 	binary.LittleEndian.PutUint64(it.b[it.optAt():], uint64(at))
 	t.expiryChanged(ks, k.Hash, old, at)
 }
@@ -231,7 +231,7 @@ func (t *Tx) SetCAS(db int, k Key, cas uint64) bool {
 	t.beforeChange(db, k, it, MetadataChanged)
 	old := it.CAS()
 	if old != 0 && cas != 0 {
-		ks.changing(p.Index())
+		ks.changing(p.Index(), it.ref)
 		binary.LittleEndian.PutUint64(it.b[it.optAt()+int(it.b[1]&hasExpiry)*8:], cas)
 		return true
 	}
@@ -287,7 +287,7 @@ func (t *Tx) Move(db int, k Key, toDB int, to Key) (bool, error) {
 	ks, p, it := t.find(db, k)
 	t.beforeMove(db, k, it, toDB, to)
 	if it.Owns() {
-		ks.changing(p.Index())
+		ks.changing(p.Index(), it.ref)
 		ks.leaves(it)
 		it.b[1] &^= ownsBlocks // the blocks are the other item's
 		ks.comes(it)
