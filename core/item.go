@@ -98,7 +98,22 @@ func (it Item) Owns() bool  { return it.b[1]&ownsBlocks != 0 }
 func (it Item) Timed() bool { return it.b[1]&hasParts != 0 }
 
 // Size is the bytes of the item's block, rounding and spare capacity included; neither its table slot nor what it owns.
-func (it Item) Size() int { return arena.SizeOf(cap(it.b)) + it.spare() }
+func (it Item) Size() int {
+	if cap(it.b) < len(shortSizes) {
+		return int(shortSizes[cap(it.b)])
+	}
+	return it.longSize()
+}
+
+func (it Item) longSize() int { return arena.SizeOf(cap(it.b)) + it.spare() }
+
+// shortSizes is arena.SizeOf as a table, which keeps Size cheap enough to be inlined into Memcached's get.
+var shortSizes = func() (sizes [1025]uint16) {
+	for n := range sizes {
+		sizes[n] = uint16(arena.SizeOf(n))
+	}
+	return sizes
+}()
 
 // SlotBytes is an item's share of the hash table: a 64-byte bucket of eight slots, about two thirds full.
 const SlotBytes = 13
