@@ -32,7 +32,9 @@ type client struct {
 	n, i   int // N, and the last {i}
 }
 
-func connect(t testing.TB, s *harness.Server) *client { return &client{t: t, server: s, conn: s.Dial(t)} }
+func connect(t testing.TB, s *harness.Server) *client {
+	return &client{t: t, server: s, conn: s.Dial(t)}
+}
 
 func (c *client) memcached() bool { return c.server.Kind == "memcached" }
 
