@@ -83,6 +83,7 @@ func (k persistenceHost) GateMoved() {
 // Load loads the data from the disk in the background, and then calls done with the outcome. Until then, commands that
 // need data are answered with -LOADING. After an error the server must not be used.
 func (e *Engine) Load(done func(error)) {
+	fitGarbage(e.store)
 	e.holdEarly(true)
 	e.data.Load(func(err error) {
 		e.holdEarly(false)

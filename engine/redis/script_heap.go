@@ -1,4 +1,4 @@
-// The garbage collector's pace while there are scripts, large transactions or costly commands.
+// The garbage collector's pace while there are scripts, large transactions or costly commands, and in a container.
 
 package redis
 
@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/internal/budget"
 )
@@ -35,6 +36,23 @@ var heapPace struct {
 	growth   int
 	retained atomic.Int64                  // bytes of cached scripts, functions and large transactions
 	budget   atomic.Pointer[budget.Budget] // of the server that has last reserved working memory
+	store    atomic.Pointer[core.Store]    // of a server in a container
+	busy     atomic.Bool                   // paceHeap has been called
+}
+
+// In a container, garbage gets a tenth of what maxmemory leaves. Go applies its percentage to a heap of at least minHeap.
+const (
+	garbageShare          = 10
+	leastContainerGarbage = 2 << 20
+	minHeap               = 4 << 20
+)
+
+// fitGarbage keeps the garbage within the store's container, if it has one.
+func fitGarbage(store *core.Store) {
+	if store.Container() > 0 {
+		heapPace.store.Store(store)
+		monitorHeap()
+	}
 }
 
 // boundGarbage keeps the garbage in proportion to a budget from the next collection on.
@@ -45,8 +63,16 @@ func boundGarbage(b *budget.Budget) {
 	paceHeap()
 }
 
-// paceHeap starts to monitor the heap, unless the operator has configured the GC pace.
+// paceHeap is called for work that makes much garbage.
 func paceHeap() {
+	if !heapPace.busy.Load() {
+		heapPace.busy.Store(true)
+	}
+	monitorHeap()
+}
+
+// monitorHeap starts to monitor the heap, unless the operator has configured the GC pace.
+func monitorHeap() {
 	heapPace.once.Do(func() {
 		if os.Getenv("GOGC") == "" {
 			heapPace.growth = usualGrowth
@@ -87,6 +113,13 @@ func collected(*unused) {
 	growth := heapGrowthFor(live, heapPace.retained.Load())
 	if b := heapPace.budget.Load(); b != nil {
 		growth = min(growth, max(int(100*max(2*b.Size(), leastGarbage)/max(live, 1)), leastGrowth))
+	}
+	if !heapPace.busy.Load() {
+		growth = min(growth, usualGrowth)
+	}
+	if s := heapPace.store.Load(); s != nil && s.MaxMemory() > 0 {
+		room := max((s.Container()-s.MaxMemory())/garbageShare, leastContainerGarbage)
+		growth = int(min(int64(growth), max(100*room/max(live, minHeap), leastGrowth)))
 	}
 	if growth != heapPace.growth {
 		heapPace.growth = growth
