@@ -164,18 +164,20 @@ func (c *fullSync) discardOld(why string) error {
 	mgr.log.Warn("Discarding the old data before the full sync completes; clients are not served until then: "+why, "used", mgr.store.Memory().Used)
 	c.resume = mgr.data.Rest()
 	mgr.Primary.Drop("the dataset was replaced by a full sync")
-	mgr.data.BeginLoading()
-	c.direct, c.loader.Staged = true, false
 	c.l.f.Step.Lock()
 	defer c.l.f.Step.Unlock()
-	if c.l.over() {
+	if c.l.over() { // the data stays, since the next link continues from its position
 		return ErrSuperseded
 	}
+	mgr.data.BeginLoading()
+	c.direct, c.loader.Staged = true, false
 	mgr.snapshots.Clear()
 	mgr.Changes.Interrupt()
 	c.l.f.inherit(false)
 	c.loader.Libs = scriptstore.NoLibraries
-	return nil
+	mgr.Primary.times.reset()
+	mgr.Primary.ackRequested.Store(0)
+	return mgr.Changes.Adopt(mgr.Changes.History(), 0, -1) // if the sync fails, the server is blank: see isBlank
 }
 
 // abort removes the partially received data.
@@ -268,7 +270,7 @@ func (c *fullSync) allowed(hello *psync.Hello) error {
 
 // countDiscarded records and logs how much of a former primary's own history is lost.
 func (c *fullSync) countDiscarded(hello *psync.Hello) {
-	f, end := c.l.f, c.l.mgr.Changes.End()
+	f, end := c.l.f, hello.Offset
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.requested = false

@@ -13,7 +13,7 @@ import (
 // CurrentOrigin returns the current replication position, or the zero value if it is unknown. The caller holds
 // Replica.Step, and the store exclusively.
 func (mgr *Manager) CurrentOrigin() (o snapshot.Origin) {
-	if mgr.Changes.isComplete() {
+	if mgr.hasPosition() {
 		h := mgr.Changes.History()
 		o.ID, o.Foreign, o.Was = h.ID, h.Foreign, h.Was
 		o.Offset, o.DB = mgr.Changes.Position()
