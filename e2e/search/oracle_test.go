@@ -12,6 +12,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -60,10 +61,10 @@ const (
 type servers struct{ ours, theirs *harness.Conn }
 
 // factors are the sum of a score's clauses and the distance that it is divided by.
-type factors struct{ sum, distance string }
+type factors struct{ sum, distance float64 }
 
 var (
-	sumPattern      = regexp.MustCompile(`(?:clauses|words \w+|^[\d.]+ = Weight.*DISMAX) ([\d.]+)`)
+	sumPattern      = regexp.MustCompile(`(?:clauses|words \w+|children DISMAX) ([\d.]+)`)
 	distancePattern = regexp.MustCompile(`(?:distance|slop) (\d+)`)
 )
 
@@ -79,7 +80,12 @@ func explain(c *harness.Conn, request []string, extra ...string) map[string]fact
 		if len(text.Elems) > 0 {
 			text = text.Elems[0]
 		}
-		find := func(pattern *regexp.Regexp) string { return append(pattern.FindStringSubmatch(text.Str), "", "")[1] }
+		find := func(pattern *regexp.Regexp) (f float64) {
+			if found := pattern.FindStringSubmatch(text.Str); found != nil {
+				f, _ = strconv.ParseFloat(found[1], 64) // the pattern has only digits
+			}
+			return f
+		}
 		all[result[0].Str] = factors{find(sumPattern), find(distancePattern)}
 	}
 	return all
@@ -102,8 +108,8 @@ func (s servers) classify(request []string) string {
 			if kind == unexplained {
 				kind = rangeDistance
 			}
-		case a.sum != b.sum && explain(s.theirs, request, "INKEYS", "1", key)[key].sum == a.sum: // asked alone, it agrees
-			kind = omittedTerms
+		case b.sum < a.sum && (kind == omittedTerms || explain(s.theirs, request, "INKEYS", "1", key)[key].sum == a.sum):
+			kind = omittedTerms // asked about one such document alone, RediSearch agrees
 		default:
 			return unexplained
 		}

@@ -428,11 +428,10 @@ func (m *Matches) finish() { m.next, m.rewritten = m.horizon+1, nil }
 func (m *Matches) StillMatches(hit *Hit) (bool, error) {
 	x := m.x
 	x.mu.RLock()
-	slot, ok := x.find(hit.Key)
-	unchanged := ok && x.docs.at(slot).id == hit.ID
+	unchanged := !x.closed && (&docCursor{ids: &x.ids}).seek(hit.ID) == hit.ID
 	x.mu.RUnlock()
-	if !ok || unchanged {
-		return ok, nil
+	if unchanged || !x.Has([]byte(hit.Key)) {
+		return unchanged, nil
 	}
 	p := *m.plan
 	p.options.Keys = []string{hit.Key}

@@ -312,7 +312,7 @@ func (m *Matches) bucketSize() int { return min(m.documents/5, 2000) }
 // openNumbers lists the documents of a range or radius if they are few, and otherwise reads the column for each
 // candidate. A list costs a fraction of such a read for each entry, but has to be complete before the first hit.
 func (m *Matches) openNumbers(c *clause, candidates int) iterator {
-	base := constant{m, match{kind: numberMatch, weight: c.Weight}}
+	base := constant{m, match{kind: numberMatch, weight: 1}} // as in Redis, $weight has no effect
 	if c.size == 0 {
 		return &empty{}
 	}

@@ -100,7 +100,7 @@ func (m *Matches) offer(best *Ranking, key expr.Value) {
 	}
 }
 
-// rankedBytes is the memory of a hit in a ranking and in its sorted copy, with the allocation of its key.
+// rankedBytes is the memory of a hit in a ranking that grows, with the allocation of its key.
 func (m *Matches) rankedBytes() int64 {
 	return int64(2*(hitBytes+rankBytes) + m.width()*valueBytes + 128)
 }
@@ -215,9 +215,14 @@ func (r *Ranking) Sorted() []Hit {
 		}
 		return 1
 	})
-	hits := make([]Hit, len(r.heap))
-	for i := range r.heap {
-		hits[i] = r.hits[r.heap[i].hit]
+	for start := range r.heap { // moves each hit to the position of its rank, cycle by cycle
+		first, i := r.hits[start], start
+		for int(r.heap[i].hit) != start {
+			from := int(r.heap[i].hit)
+			r.hits[i], r.heap[i].hit = r.hits[from], int32(i)
+			i = from
+		}
+		r.hits[i], r.heap[i].hit = first, int32(i)
 	}
-	return hits
+	return r.hits
 }

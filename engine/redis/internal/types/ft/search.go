@@ -10,7 +10,9 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unsafe"
 
+	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/expr"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/index"
@@ -28,7 +30,8 @@ type search struct {
 	returns                       []output // nil: the whole key
 	marks                         marking
 
-	sortField, sortDistance int // what sortBy names; otherwise -1
+	sortField, sortDistance int   // what sortBy names; otherwise -1
+	page                    *page // holds this shard's results
 }
 
 // output is one property of a reply.
@@ -62,7 +65,7 @@ func parseOutputs(a *arguments) []output {
 
 func (r *request) parseSearch(e *entry, words [][]byte) (*search, error) {
 	a := newArguments(words)
-	s := &search{queryArguments: r.beginQuery(a, words), count: 10}
+	s := &search{queryArguments: r.beginQuery(a, words), count: 10, page: pages.Get().(*page)}
 	for a.more() {
 		s.parseOption(a, a.option())
 	}
@@ -206,6 +209,7 @@ func cmdSEARCH(r *request) error {
 		if err != nil {
 			return err
 		}
+		defer s.page.release()
 		found, err := r.search(e, s)
 		if err != nil {
 			return err
@@ -300,7 +304,9 @@ func (r *request) searchShard(e *entry, s *search, from, to int) (found matches,
 		l.run.Deadline = s.deadline
 	}
 	hits = hits[min(from, len(hits)):]
-	found.List = make([]match, 0, min(to-from, len(hits)))
+	if found.List = s.page.newList(min(to-from, len(hits))); !s.noContent {
+		r.prefetch(hits[:cap(found.List)])
+	}
 	for i := 0; i < len(hits) && len(found.List) < to-from; i++ {
 		if err := s.addMatch(l, &hits[i], &found); errors.Is(err, errTimeout) {
 			found.Outcome.TimedOut = true
@@ -310,6 +316,15 @@ func (r *request) searchShard(e *entry, s *search, from, to int) (found matches,
 		}
 	}
 	return found, nil
+}
+
+// prefetch has the keys of the first hits loaded into the CPU cache together, rather than one after the other.
+func (r *request) prefetch(hits []index.Hit) {
+	keys := make([]core.Key, 0, 16)
+	for i := range min(len(hits), cap(keys)) {
+		keys = append(keys, r.Server.Store.Key(unsafe.Slice(unsafe.StringData(hits[i].Key), len(hits[i].Key))))
+	}
+	r.Tx.PrefetchKeys(0, keys)
 }
 
 // addMatch reads the content of a hit and appends it to the results, unless its key has gone meanwhile.
@@ -411,7 +426,13 @@ func (s *search) load(l *loader, src *source, hit *index.Hit, m *match, size *in
 		}
 	}
 	allMatches := s.options.Dialect >= 3
-	m.Names, m.Values = make([]string, 0, len(s.returns)), make([]expr.Value, 0, len(s.returns))
+	var pairs []string
+	if s.returns != nil {
+		s.page.makeRoom(m, len(s.returns))
+	} else if *size <= l.Server.MaxReply {
+		pairs = src.pairs(allMatches, s.page.keep)
+		s.page.makeRoom(m, len(s.plan.Distances)+1+len(pairs)/2)
+	}
 	for _, o := range s.returns {
 		if *size > l.Server.MaxReply {
 			return command.ErrReplyTooLong
@@ -442,8 +463,7 @@ func (s *search) load(l *loader, src *source, hit *index.Hit, m *match, size *in
 		}
 		add(s.sortBy, v)
 	}
-	leading, def, pairs := m.Names, l.entry.def, src.pairs(allMatches)
-	m.Names, m.Values = slices.Grow(m.Names, len(pairs)/2), slices.Grow(m.Values, len(pairs)/2)
+	leading, def := m.Names, l.entry.def
 	for pair := range slices.Chunk(pairs, 2) {
 		hidden := pair[0] != "" && (pair[0] == def.LanguageField || pair[0] == def.ScoreField || pair[0] == def.PayloadField)
 		if !hidden && !slices.Contains(leading, pair[0]) {

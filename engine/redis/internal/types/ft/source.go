@@ -169,10 +169,12 @@ func (src *source) content(l locator, all bool, limit int) (expr.Value, error) {
 }
 
 // everything returns the names and values of a hash, or $ and the text of a document, in an array if wrapped.
-func (src *source) everything(wrapped bool) []string { return slices.Clone(src.pairs(wrapped)) }
+func (src *source) everything(wrapped bool) []string {
+	return slices.Clone(src.pairs(wrapped, func(b []byte) string { return string(b) }))
+}
 
-// pairs is everything in a slice that is valid until the source is closed. Its strings share one allocation.
-func (src *source) pairs(wrapped bool) []string {
+// pairs is everything in a slice that is valid until the source is closed. keep copies the bytes of all its strings.
+func (src *source) pairs(wrapped bool, keep func([]byte) string) []string {
 	src.buffer, src.ends, src.strings = src.buffer[:0], src.ends[:0], src.strings[:0]
 	add := func(buffer []byte) { src.buffer, src.ends = buffer, append(src.ends, len(buffer)) }
 	if src.top.Ok() {
@@ -188,7 +190,7 @@ func (src *source) pairs(wrapped bool) []string {
 			add(f.Value.Append(src.buffer))
 		}
 	}
-	all, start := string(src.buffer), 0
+	all, start := keep(src.buffer), 0
 	for _, end := range src.ends {
 		src.strings, start = append(src.strings, all[start:end]), end
 	}
