@@ -321,17 +321,15 @@ func (x *Index) payload(slot uint32) *string {
 // KeepsValue reports whether the field has a column, which Request.Columns can name.
 func (f *Field) KeepsValue() bool { return f.Type == Numeric || f.Has(Sortable) }
 
-// value returns the first value of a field that KeepsValue.
-func (x *Index) value(slot uint32, field int, now int64) expr.Value {
+// readValue sets v to the first value of a field that KeepsValue. Returning it would cost a third of a grouping's time.
+func (x *Index) readValue(v *expr.Value, slot uint32, field int, now int64) {
 	fx := &x.fields[field]
-	if x.fieldExpired(slot, field, now) {
-		return expr.Value{}
+	if v.Kind, v.Num, v.Str = expr.Absent, 0, ""; x.fieldExpired(slot, field, now) {
+		return
 	}
 	if s := fx.text(slot); s != nil {
-		return expr.Str(*s)
+		v.Kind, v.Str = expr.String, *s
+	} else if n, ok := fx.number(slot); ok {
+		v.Kind, v.Num = expr.Number, n
 	}
-	if n, ok := fx.number(slot); ok {
-		return expr.Num(n)
-	}
-	return expr.Value{}
 }

@@ -327,9 +327,10 @@ func (m *Matches) openRewritten() bool {
 func (m *Matches) width() int { return len(m.plan.yields) + len(m.Columns) }
 
 // value returns one of the current document's Hit.Values.
-func (m *Matches) value(i int) expr.Value {
+func (m *Matches) value(i int) (v expr.Value) {
 	if i >= len(m.plan.yields) {
-		return m.x.value(m.slot(), m.Columns[i-len(m.plan.yields)], m.Now)
+		m.x.readValue(&v, m.slot(), m.Columns[i-len(m.plan.yields)], m.Now)
+		return v
 	}
 	n := m.plan.yields[i]
 	if d, ok := m.distance(n, m.slot()); ok && (n == m.plan.nearest || d <= float32(n.Max)) {
@@ -349,8 +350,11 @@ func (m *Matches) describe(hit *Hit) {
 	if hit.ID, hit.Payload = m.current, m.x.payload(m.slot()); !m.WithoutKeys {
 		hit.Key = m.copyKey()
 	}
-	for i := range hit.Values {
+	for i := range m.plan.yields {
 		hit.Values[i] = m.value(i)
+	}
+	for i, field := range m.Columns {
+		m.x.readValue(&hit.Values[len(m.plan.yields)+i], m.slot(), field, m.Now)
 	}
 	if m.Explain {
 		hit.Explanation = m.explainScore()
@@ -382,7 +386,8 @@ func (m *Matches) Next(n int) ([]Hit, error) {
 		m.neighbors = m.neighbors[len(hits):]
 		return hits, m.err
 	}
-	hits, values, width := m.batch[:0], m.values[:0], m.width()
+	width, expected := m.width(), min(n, 256, m.clause.size)
+	hits, values := slices.Grow(m.batch[:0], expected), slices.Grow(m.values[:0], expected*width)
 	for len(hits) < n && m.advance() {
 		values = slices.Grow(values, width)[:len(values)+width]
 		hits = append(hits, Hit{Values: values[len(values)-width : len(values) : len(values)]})
