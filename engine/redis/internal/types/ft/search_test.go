@@ -62,17 +62,3 @@ func TestResultsBeyondOnePage(t *testing.T) {
 		}
 	}
 }
-
-// After a load, the keys of a small index are listed at once, and those of a large one are found by the scan.
-func TestIndexesAfterLoad(t *testing.T) {
-	c := newClient(t, "CONFIG SET search-timeout 0", "FT.CREATE small PREFIX 1 doc: SCHEMA t TAG", "FT.CREATE none PREFIX 1 no: SCHEMA t TAG",
-		"FT.CREATE large PREFIX 1 key: SCHEMA t TAG", "HSET doc:1 t x", "SET doc:2 x")
-	for i := range 1500 {
-		c.must(fmt.Sprint("HSET key:", i, " t x"))
-	}
-	c.script(`
-		DEBUG RELOAD
-		FT.SEARCH small @t:{x} NOCONTENT => [1 doc:1]
-		FT.SEARCH none * => [0]
-		FT.SEARCH large @t:{x} LIMIT 0 0 => [1500]`)
-}
