@@ -215,10 +215,16 @@ func (b *ballot) contends(c *Claim) bool {
 	}))
 }
 
-// best is the contending server that no other one exceeds; among several, the first in the order of compare.
+// outdoes reports whether o has more data than c, or later data. The state cannot tell the latter: a server that has
+// followed a later primary may have restarted from a snapshot of writes that it had discarded.
+func (b *ballot) outdoes(o, c *Claim) bool {
+	return o.exceeds(c) || o.Position.supersedes(c.Position) && !b.current(c)
+}
+
+// best is the contending server that no other one outdoes; among several, the first in the order of compare.
 func (b *ballot) best() (best *Claim) {
 	for _, c := range b.claims {
-		exceeded := slices.ContainsFunc(b.claims, func(o *Claim) bool { return b.contends(o) && o.exceeds(c) })
+		exceeded := slices.ContainsFunc(b.claims, func(o *Claim) bool { return b.contends(o) && b.outdoes(o, c) })
 		if b.contends(c) && !exceeded && (best == nil || b.compare(c, best) < 0) {
 			best = c
 		}

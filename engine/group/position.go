@@ -30,6 +30,11 @@ func (p *Position) Contains(o *Position) bool {
 	return has(o.History) || slices.ContainsFunc(o.Forks, func(f Fork) bool { return f.Offset == o.Offset && has(f.History) })
 }
 
+// supersedes reports whether p has changes of a primary that replaced the one whose history o is still in.
+func (p *Position) supersedes(o *Position) bool {
+	return p != nil && o != nil && !o.Contains(p) && slices.ContainsFunc(p.Forks, func(f Fork) bool { return f.History == o.History })
+}
+
 // Stop is a server's notice that it has stopped in an orderly way with its data on disk. If it is the primary,
 // promoting a server with less would lose writes in a planned operation.
 type Stop struct {

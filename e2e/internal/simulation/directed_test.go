@@ -108,6 +108,33 @@ func TestEmptyFilesDoNotWinAnElection(t *testing.T) {
 	}
 }
 
+// A full sync does not replace the snapshot on disk, so a crash brings back the writes that it has discarded.
+func TestDiscardedSnapshotDoesNotWinAnElection(t *testing.T) {
+	direct(t, func(w *world) bool {
+		return w.persistence == "snapshot" && w.sync && w.saveDelay == 0 && w.nodes == "a0 b0 cv"
+	}, func(w *world) {
+		first := w.primary(0)
+		w.phase(func() bool {
+			defer w.partition([]*node{first}, drop, true, true)()
+			w.running.Go(func() { _, _ = w.command(first, "SET", "only", "unreplicated") }) // it gets no reply
+			time.Sleep(500 * time.Millisecond)
+			w.must(first, "SAVE")
+			time.Sleep(5 * time.Second)
+			return false
+		})
+		second := w.primary(0)
+		w.phase(func() bool {
+			defer w.terminate(second)()
+			time.Sleep(2 * time.Second)
+			w.crash(first, true)()
+			return false
+		})
+		if first == second || w.primary(0) != second {
+			w.violate(2, "the primaries were %s, %s and %s", first, second, w.primary(0))
+		}
+	})
+}
+
 func TestUnreadableTierAfterAllDataWasLost(t *testing.T) {
 	direct(t, func(w *world) bool { return w.engine == config.Memcached && w.tiered }, func(w *world) {
 		w.phase(func() bool {
