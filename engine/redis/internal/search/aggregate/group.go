@@ -2,11 +2,7 @@
 
 package aggregate
 
-import (
-	"slices"
-
-	"github.com/cachesrv/cachesrv/engine/redis/internal/search/expr"
-)
+import "github.com/cachesrv/cachesrv/engine/redis/internal/search/expr"
 
 type group struct {
 	values []expr.Value
@@ -18,23 +14,23 @@ type grouping struct {
 	*Step
 	p      *Pipeline
 	byKey  map[string]*group // nil once the input has ended
+	byText map[string]*group // instead, for a single column with a string
 	groups []*group          // in the order of their first rows
 
-	row      *Row         // the input that has groups left to be added to
-	elements []int        // for each of its columns, the position in the list
-	values   []expr.Value // that those select
+	row      *Row  // the input that has groups left to be added to
+	elements []int // for each of its columns, the position in the list
 	key      []byte
 	out      Row
 }
 
 func (p *Pipeline) group(from stage, s *Step) stage {
-	g := &grouping{Step: s, p: p, byKey: map[string]*group{}, elements: make([]int, len(s.By)), values: make([]expr.Value, len(s.By))}
+	g := &grouping{Step: s, p: p, byKey: map[string]*group{}, byText: map[string]*group{}, elements: make([]int, len(s.By))}
 	return func() (*Row, error) {
 		if g.byKey != nil {
 			if err := g.consume(from); err != nil {
 				return nil, err
 			}
-			g.byKey, g.key, p.Total = nil, nil, len(g.groups)
+			g.byKey, g.byText, g.key, p.Total = nil, nil, nil, len(g.groups)
 		}
 		return g.next(), nil
 	}
@@ -60,7 +56,7 @@ func (g *grouping) consume(from stage) (err error) {
 // advance selects the next combination of the row's list elements, or ends the row.
 func (g *grouping) advance() {
 	for i := len(g.By) - 1; i >= 0; i-- {
-		if g.elements[i]++; g.elements[i] < len(g.row.At(g.By[i]).List) {
+		if g.elements[i]++; g.elements[i] < len(g.row.at(g.By[i]).List) {
 			return
 		}
 		g.elements[i] = 0
@@ -68,24 +64,53 @@ func (g *grouping) advance() {
 	g.row = nil
 }
 
-// accumulate adds the row to the selected group. It fails only for a run that has exceeded its limit.
-func (g *grouping) accumulate() error {
-	key := g.key[:0]
-	for i, column := range g.By {
-		v := &g.values[i]
-		if *v = g.row.At(column); len(v.List) > 0 {
-			*v = v.List[g.elements[i]]
+// selected returns the row's value in one of the columns, or the selected element of its list.
+func (g *grouping) selected(i int) *expr.Value {
+	v := g.row.at(g.By[i])
+	if len(v.List) > 0 {
+		return &v.List[g.elements[i]]
+	}
+	return v
+}
+
+// find returns the selected group, and its memory if it is new. It returns nil if that alone exceeds the limit.
+func (g *grouping) find() (found *group, bytes int) {
+	if len(g.By) == 1 && g.selected(0).Kind == expr.String {
+		text := g.selected(0).Str
+		if found = g.byText[text]; found == nil {
+			found, bytes = g.newGroup()
+			g.byText[text] = found
 		}
-		v.Kind = max(v.Kind, expr.Null)
-		if key = v.AppendKey(key); len(key) > g.p.maxBytes {
-			return g.p.Fit(len(key))
+		return found, bytes
+	}
+	g.key = g.key[:0]
+	for i := range g.By {
+		if g.key = g.selected(i).AppendKey(g.key); len(g.key) > g.p.maxBytes {
+			return nil, len(g.key)
 		}
 	}
-	found, added := g.byKey[string(key)], 0
-	if g.key = key; found == nil {
-		found = &group{values: slices.Clone(g.values), states: make([]accumulator, len(g.Reducers))}
-		g.byKey[string(key)], g.groups = found, append(g.groups, found)
-		added = bytesOf(g.values) + len(key) + accumulatorBytes*(2+len(g.Reducers))
+	if found = g.byKey[string(g.key)]; found == nil {
+		found, bytes = g.newGroup()
+		g.byKey[string(g.key)], bytes = found, bytes+len(g.key)
+	}
+	return found, bytes
+}
+
+func (g *grouping) newGroup() (one *group, bytes int) {
+	one = &group{values: make([]expr.Value, len(g.By)), states: make([]accumulator, len(g.Reducers))}
+	for i := range one.values {
+		one.values[i] = *g.selected(i)
+		one.values[i].Kind = max(one.values[i].Kind, expr.Null)
+	}
+	g.groups = append(g.groups, one)
+	return one, bytesOf(one.values) + accumulatorBytes*(2+len(g.Reducers))
+}
+
+// accumulate adds the row to the selected group. It fails only for a run that has exceeded its limit.
+func (g *grouping) accumulate() error {
+	found, added := g.find()
+	if found == nil {
+		return g.p.Fit(added)
 	}
 	for i := range g.Reducers {
 		if g.phase == merging {

@@ -23,11 +23,17 @@ type Row struct {
 }
 
 // At returns the value of a column.
-func (r *Row) At(column int) expr.Value {
+func (r *Row) At(column int) expr.Value { return *r.at(column) }
+
+// absent is never modified.
+var absent expr.Value
+
+// at is At without the copy, which is most of the cost of grouping or comparing a row.
+func (r *Row) at(column int) *expr.Value {
 	if column < len(r.Values) {
-		return r.Values[column]
+		return &r.Values[column]
 	}
-	return expr.Value{}
+	return &absent
 }
 
 // Bytes estimates the row's memory.
@@ -88,6 +94,7 @@ type Pipeline struct {
 	host     Host
 	last     stage
 	out      []Row
+	spare    []expr.Value // for the next rows of out
 	ended    bool
 	ticks    int
 	maxBytes int
@@ -114,12 +121,22 @@ func (p *Pipeline) Read(n int) ([]Row, error) {
 			return p.out, err
 		}
 		if p.ended = row == nil; !p.ended {
-			p.out = append(p.out, Row{})
-			p.out[len(p.out)-1].set(row)
-			p.Hold(row.Bytes())
+			p.emit(row)
 		}
 	}
 	return p.out, p.Fit(0)
+}
+
+// emit copies a row to the output. The values of several rows share an allocation.
+func (p *Pipeline) emit(row *Row) {
+	const together = 10
+	width := len(row.Values)
+	if len(p.spare) < width {
+		p.spare, p.out = make([]expr.Value, together*width), slices.Grow(p.out, together)
+	}
+	p.out, p.spare = append(p.out, Row{Values: p.spare[:0:width]}), p.spare[width:]
+	p.out[len(p.out)-1].set(row)
+	p.Hold(row.Bytes())
 }
 
 // Discard removes the first n rows of the output, and reports whether more may follow.
@@ -127,7 +144,11 @@ func (p *Pipeline) Discard(n int) (more bool) {
 	for i := range n {
 		p.held -= p.out[i].Bytes()
 	}
-	p.out = append([]Row(nil), p.out[n:]...)
+	rest := make([]Row, len(p.out)-n) // copies, which keep none of the discarded values alive
+	for i := range rest {
+		rest[i].set(&p.out[n+i])
+	}
+	p.out, p.spare = rest, nil
 	return len(p.out) > 0 || !p.ended
 }
 

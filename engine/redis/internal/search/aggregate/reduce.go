@@ -51,35 +51,41 @@ func (r *Reducer) add(a *accumulator, row *Row, phase phase) (bytes int) {
 		a.n++
 		return 0
 	}
-	v := row.At(r.Column)
+	v := row.at(r.Column)
 	switch r.Function {
 	case FirstValue:
 		if r.By == nil {
-			return r.addFirst(a, v, expr.Value{})
+			return r.addFirst(a, *v, expr.Value{})
 		}
-		return r.addFirst(a, v, row.At(r.By.Column))
+		return r.addFirst(a, *v, row.At(r.By.Column))
 	case RandomSample:
-		return r.addSample(a, v)
+		return r.addSample(a, *v)
 	case CountDistinct:
-		return a.addDistinct(v, phase == partial)
+		return a.addDistinct(*v, phase == partial)
 	}
 	if v.Kind != expr.List {
 		return r.addScalar(a, v)
 	}
-	for _, element := range v.List {
-		bytes += r.addScalar(a, element)
+	for i := range v.List {
+		bytes += r.addScalar(a, &v.List[i])
 	}
 	return bytes
 }
 
-func (r *Reducer) addScalar(a *accumulator, v expr.Value) (bytes int) {
+func (r *Reducer) addScalar(a *accumulator, v *expr.Value) (bytes int) {
 	if r.Function == ToList {
-		return a.addDistinct(v, true)
+		return a.addDistinct(*v, true)
 	}
-	x, ok := v.Float()
-	if !ok {
-		return 0
+	if v.Kind == expr.Number {
+		return r.addNumber(a, v.Num)
 	}
+	if x, ok := v.Float(); ok {
+		return r.addNumber(a, x)
+	}
+	return 0
+}
+
+func (r *Reducer) addNumber(a *accumulator, x float64) (bytes int) {
 	switch a.n++; {
 	case r.Function == Quantile:
 		a.values = append(a.values, expr.Num(x))
@@ -190,7 +196,7 @@ func (r *Reducer) merge(a *accumulator, state []expr.Value) (bytes int) {
 		a.squares += b.squares + delta*delta*float64(a.n)*share
 	case Min, Max:
 		if b.n > 0 {
-			r.addScalar(a, expr.Num(b.x))
+			r.addNumber(a, b.x)
 		}
 		return 0
 	default:

@@ -128,6 +128,9 @@ func (r *request) executeHere(g *aggregation, steps []aggregate.Step, forCursor 
 	}
 	f.run.Reserve, f.row.Values = f.hold, make([]expr.Value, g.width)
 	f.run.WithoutKeys = !f.needsKeys(steps)
+	if len(steps) > 0 && steps[0].Kind == aggregate.Limit {
+		f.wanted = steps[0].Offset + steps[0].Count
+	}
 	if !forCursor {
 		f.leaveSortToIndex(steps) // which cannot go on after a timeout
 	} else if f.wanted = g.cursorCount + 1; r.Server.Shards != nil {
