@@ -122,7 +122,7 @@ func TestCallsObeyTheCommandsOfSelectors(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	c.want(":1\r\n", "EXISTS", "secret")
-	c.must("ACL", "SETUSER", "u", "(+ft.dropindex ~secret)")
+	c.must("ACL", "SETUSER", "u", "(+ft.dropindex ~*)")
 	if err := drop(); err != nil {
 		t.Error(err)
 	}
