@@ -309,6 +309,7 @@ func useJars(t *testing.T, afterKeys bool) {
 
 const jarSamples = `
 SET string text
+SETRANGE wide 70000 text
 JAR.SET flat 123
 JAR.SET long {text}
 JAR.RACK rack element
