@@ -26,6 +26,13 @@ func TestJSONJournal(t *testing.T) {
 	records(`json.toggle k $.a`, ``)
 	records(`json.merge k $ {"b":1}`, `0 json.merge k $ {"b":1}`)
 
+	// Only a replica that knows RFC 9535 could follow the last three paths.
+	records(`json.set e $ [1,"ab",[]]`, `0 json.set e $ [1,"ab",[]]`)
+	records(`json.set e $[?(@==1)] 2`, `0 json.set e $[?(@==1)] 2`)
+	records(`json.del e $[?length(@)==0]`, `0 JSON.SET e $ [2,"ab"]`)
+	records(`json.numincrby e $[?!(@=="ab")] 1`, `0 JSON.SET e $ [3,"ab"]`)
+	records(`json.merge e $[?match(@,"a.")] 4`, `0 JSON.SET e $ [3,4]`)
+
 	// The second match overflows after the first has been written.
 	c.want("+OK\r\n", "json.set", "big", "$", `[9223372036854775806,`+large+`]`)
 	records(`json.numincrby big $[0,0] 1`, `0 JSON.SET big $ [9223372036854775807,`+large+`]`)

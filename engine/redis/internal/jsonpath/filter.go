@@ -4,8 +4,7 @@ package jsonpath
 
 import (
 	"bytes"
-	"regexp"
-	"regexp/syntax"
+	"sync/atomic"
 
 	"github.com/cachesrv/cachesrv/engine/redis/internal/jsondoc"
 )
@@ -15,6 +14,7 @@ type operator uint8
 const (
 	opOr operator = iota
 	opAnd
+	opNot
 	opExists
 	opEqual
 	opNotEqual
@@ -22,28 +22,37 @@ const (
 	opLessOrEqual
 	opGreater
 	opGreaterOrEqual
+	opRegexp // =~
 	opMatch
+	opSearch
 )
 
 // expression is a node of a filter.
 type expression struct {
 	op          operator
-	terms       []*expression // of opOr and opAnd
+	terms       []*expression // of opOr, opAnd and opNot
 	left, right operand
-	pattern     *pattern // the last one that opMatch has compiled; this makes a Path unsafe for concurrent use
+	pattern     atomic.Pointer[pattern] // the last one that was compiled; atomic, because queries may share a Path
 }
 
-// operand is a literal, or a path from the tested value or from the top of the document.
+// operand is a literal, a function call, or a path from the tested value or from the top of the document.
 type operand struct {
 	literal  jsondoc.Value
+	call     *call
 	absolute bool
 	steps    []step
 }
 
-type pattern struct {
-	text   string
-	regexp *regexp.Regexp // nil if the text is invalid; it then matches nothing, as in Redis
-	size   int            // instructions of its program
+// hasPattern reports whether the right operand is a regular expression.
+func (e *expression) hasPattern() bool { return e.op >= opRegexp }
+
+// standard reports whether a comparison follows RFC 9535 where that differs from Redis 8.8, which has no functions:
+// two operands without a value are equal, only numbers and strings are ordered, and <= and >= hold for all equal values.
+func (e *expression) standard() bool { return e.left.call != nil || e.right.call != nil }
+
+// holdsIfEqual reports whether equal operands satisfy the operator. != counts, as it is evaluated as a negated ==.
+func (e *expression) holdsIfEqual() bool {
+	return e.op == opEqual || e.op == opNotEqual || e.op == opLessOrEqual || e.op == opGreaterOrEqual
 }
 
 // simplified replaces a conjunction or disjunction of one term with that term.
@@ -59,6 +68,9 @@ func (e *expression) simplified() *expression {
 func (q *Query) test(e *expression, v jsondoc.Value) bool {
 	if !q.spend(1) {
 		return false
+	}
+	if e.op == opNot {
+		return !q.test(e.terms[0], v)
 	}
 	if e.op == opOr || e.op == opAnd {
 		for _, term := range e.terms {
@@ -76,13 +88,22 @@ func (q *Query) test(e *expression, v jsondoc.Value) bool {
 	if result && e.op != opExists {
 		q.push(&e.right, v)
 		result = q.anyPair(e, q.values[start:middle], q.values[middle:])
+	} else if e.standard() && e.holdsIfEqual() {
+		q.push(&e.right, v)
+		result = len(q.values) == start
 	}
 	if e.op == opNotEqual && (middle == start || middle == len(q.values)) {
 		q.disputed = true
 	}
-	q.work += int64(len(q.values)-start) * (matchWork - 1) // these values do not stay in memory
-	q.values, q.locating = q.values[:start], locating
+	q.pop(start)
+	q.locating = locating
 	return result != (e.op == opNotEqual)
+}
+
+// pop removes the values of operands from q.values, and refunds what they cost for staying in memory.
+func (q *Query) pop(start int) {
+	q.work += int64(len(q.values)-start) * (matchWork - 1)
+	q.values = q.values[:start]
 }
 
 // push appends the values of an operand to q.values.
@@ -90,6 +111,8 @@ func (q *Query) push(o *operand, v jsondoc.Value) {
 	switch {
 	case o.literal.Ok():
 		q.match(o.literal)
+	case o.call != nil:
+		q.pushResult(o.call, v)
 	case o.absolute:
 		q.visit(o.steps, q.top)
 	default:
@@ -114,24 +137,23 @@ func (q *Query) anyPair(e *expression, left, right []jsondoc.Value) bool {
 func (q *Query) holds(e *expression, a, b jsondoc.Value) bool {
 	if a.Kind() == jsondoc.String && b.Kind() == jsondoc.String {
 		compared := len(b.Str()) // a pattern is compared with the one that was compiled last
-		if e.op != opMatch {
+		if !e.hasPattern() {
 			compared = min(compared, len(a.Str()))
 		}
 		if !q.spendSteps(int64(compared / bytesPerStep)) {
 			return false
 		}
 	}
-	switch e.op {
-	case opEqual, opNotEqual:
+	switch {
+	case e.op == opEqual || e.op == opNotEqual:
 		if e.op == opNotEqual && a.Kind() != b.Kind() && (!a.IsNumber() || !b.IsNumber()) {
 			q.disputed = true
 		}
-		if a.IsContainer() && a.Kind() == b.Kind() && a.Len() == b.Len() && (!q.spend(a.Count()) || !q.spendSteps(a.Bytes()/bytesPerStep)) {
-			return false
-		}
-		return jsondoc.Equal(a, b, false)
-	case opMatch:
+		return q.equal(a, b)
+	case e.hasPattern():
 		return a.Kind() == jsondoc.String && b.Kind() == jsondoc.String && q.matches(e, a.Str(), b.Str())
+	case e.standard() && !a.IsNumber() && a.Kind() != jsondoc.String:
+		return e.holdsIfEqual() && q.equal(a, b)
 	}
 	order, ok := compare(a, b)
 	switch e.op {
@@ -143,6 +165,13 @@ func (q *Query) holds(e *expression, a, b jsondoc.Value) bool {
 		return ok && order > 0
 	}
 	return ok && order >= 0
+}
+
+func (q *Query) equal(a, b jsondoc.Value) bool {
+	if a.IsContainer() && a.Kind() == b.Kind() && a.Len() == b.Len() && (!q.spend(a.Count()) || !q.spendSteps(a.Bytes()/bytesPerStep)) {
+		return false
+	}
+	return jsondoc.Equal(a, b, false)
 }
 
 // compare orders two scalars of the same type.
@@ -160,33 +189,4 @@ func compare(a, b jsondoc.Value) (order int, ok bool) {
 		return 1, true
 	}
 	return -1, true
-}
-
-// matches reports whether s contains a match of a regular expression. In the worst case, matching takes time in
-// proportion to the string's length times the program's size.
-func (q *Query) matches(e *expression, s, text []byte) bool {
-	if e.pattern == nil || e.pattern.text != string(text) {
-		if len(text) > MaxLength {
-			return false
-		}
-		if e.pattern = compile(string(text)); !q.spend(len(text) + e.pattern.size) {
-			return false
-		}
-	}
-	return e.pattern.regexp != nil && q.spendSteps(int64(len(s)+1)*int64(e.pattern.size)) && e.pattern.regexp.Match(s)
-}
-
-func compile(text string) *pattern {
-	p := &pattern{text: text}
-	tree, err := syntax.Parse(text, syntax.Perl)
-	if err != nil {
-		return p
-	}
-	if program, err := syntax.Compile(tree.Simplify()); err == nil {
-		p.size = len(program.Inst)
-	}
-	if re, err := regexp.Compile(text); err == nil {
-		p.regexp = re
-	}
-	return p
 }

@@ -14,7 +14,7 @@ import (
 // Limits of a path.
 const (
 	MaxLength  = 128 << 10 // bytes
-	MaxNesting = 64        // parentheses and filters within each other
+	MaxNesting = 64        // parentheses, filters and function calls within each other
 )
 
 // Errors for paths beyond the limits.
@@ -36,30 +36,33 @@ func (e *SyntaxError) Error() string {
 
 // parser has a sticky error: the first failure moves it to the end of the input, which ends every loop.
 type parser struct {
-	in      []byte
-	pos     int
-	nesting int
-	err     error
+	in       []byte
+	pos      int
+	nesting  int
+	legacy   bool
+	extended bool // see Path.Extended
+	err      error
 }
 
 // Parse replaces p with the path in text.
 func (p *Path) Parse(text []byte) error {
-	p.steps, p.legacy = p.steps[:0], IsLegacy(text)
+	p.steps, p.legacy, p.extended = p.steps[:0], IsLegacy(text), false
 	if len(text) > MaxLength {
 		return ErrTooLong
 	}
-	s := parser{in: text}
+	s := parser{in: text, legacy: p.legacy}
 	switch {
 	case !p.legacy:
 		s.pos = 1
 	case len(text) == 1 && text[0] == '.':
 		return nil
-	case s.peek() != '.':
+	case s.peekName() != '.':
 		p.steps = s.selector(p.steps)
 	}
 	if p.steps = s.steps(p.steps); s.pos < len(text) {
 		s.expected("'.' or '['")
 	}
+	p.extended = s.extended
 	return s.err
 }
 
@@ -72,8 +75,22 @@ func (s *parser) fail(err error) {
 
 func (s *parser) expected(what string) { s.fail(&SyntaxError{s.pos, what}) }
 
-// peek skips spaces and returns the next byte, or 0 at the end.
+// blanks are the characters that may separate tokens. Redis knows only the space.
+const blanks = " \t\n\r"
+
+// peek skips blanks and returns the next byte, or 0 at the end.
 func (s *parser) peek() byte {
+	for {
+		c := s.peekName()
+		if c != '\t' && c != '\n' && c != '\r' {
+			return c
+		}
+		s.pos, s.extended = s.pos+1, true
+	}
+}
+
+// peekName is peek where an unquoted name may follow. It skips only spaces, since a name can contain the other blanks.
+func (s *parser) peekName() byte {
 	for ; s.pos < len(s.in); s.pos++ {
 		if c := s.in[s.pos]; c != ' ' {
 			return c
@@ -125,7 +142,7 @@ var endsName = func() (set [256]bool) {
 
 // selector appends a name, a wildcard or the selectors in brackets. It appends at least one step, even if it fails.
 func (s *parser) selector(steps []step) []step {
-	switch s.peek() {
+	switch s.peekName() {
 	case '*':
 		s.pos++
 		return append(steps, step{kind: selectAll})
@@ -146,6 +163,11 @@ func (s *parser) selector(steps []step) []step {
 	name := s.in[start:s.pos]
 	if len(name) == 0 {
 		s.expected("a name, '*' or '['")
+	} else if name[len(name)-1] < ' ' && s.pos < len(s.in) && (!s.legacy || s.nesting > 0) {
+		// Blanks before the next token are not part of the name. RFC 9535 does not cover legacy paths, except for filters.
+		if trimmed := bytes.TrimRight(name, blanks); len(trimmed) > 0 {
+			name, s.pos = trimmed, start+len(trimmed)
+		}
 	}
 	return append(steps, step{kind: selectName, name: name})
 }
@@ -176,9 +198,7 @@ func (s *parser) bracketed() (st step) {
 		if every, ok := s.integer(); ok {
 			st.every = every
 		}
-		if st.every == 0 {
-			s.expected("a step other than 0")
-		}
+		s.extended = s.extended || st.every == 0
 	}
 	return st
 }
@@ -247,11 +267,16 @@ func unescape(text []byte) ([]byte, bool) {
 	return v.Str(), true
 }
 
-// or parses a filter expression, in which && binds tighter than ||.
-func (s *parser) or() *expression {
+// descend counts a level of nesting, which the caller takes back.
+func (s *parser) descend() {
 	if s.nesting++; s.nesting > MaxNesting {
 		s.fail(ErrTooDeep)
 	}
+}
+
+// or parses a filter expression, in which && binds tighter than ||.
+func (s *parser) or() *expression {
+	s.descend()
 	anyOf := &expression{op: opOr}
 	for more := true; more; more = s.accept("||") {
 		allOf := &expression{op: opAnd}
@@ -267,36 +292,62 @@ func (s *parser) or() *expression {
 var comparisons = []struct {
 	token string
 	op    operator
-}{{"==", opEqual}, {"!=", opNotEqual}, {"<=", opLessOrEqual}, {">=", opGreaterOrEqual}, {"<", opLess}, {">", opGreater}, {"=~", opMatch}}
+}{{"==", opEqual}, {"!=", opNotEqual}, {"<=", opLessOrEqual}, {">=", opGreaterOrEqual}, {"<", opLess}, {">", opGreater}, {"=~", opRegexp}}
 
-// term parses a comparison, an existence test or an expression in parentheses.
+// term parses a test with any number of negations before it.
 func (s *parser) term() *expression {
-	if s.accept("(") {
+	negated := false
+	for s.accept("!") {
+		negated, s.extended = !negated, true
+	}
+	if negated {
+		return &expression{op: opNot, terms: []*expression{s.test()}}
+	}
+	return s.test()
+}
+
+// test parses a comparison, an existence test, a call of match or search, or an expression in parentheses.
+func (s *parser) test() *expression {
+	switch {
+	case s.accept("("):
 		e := s.or()
 		s.require(")")
 		return e
+	case s.accept("match"):
+		return s.patternTest(opMatch)
+	case s.accept("search"):
+		return s.patternTest(opSearch)
 	}
 	e := &expression{op: opExists, left: s.operand()}
 	for _, c := range comparisons {
 		if s.accept(c.token) {
 			e.op, e.right = c.op, s.operand()
-			break
+			return e
 		}
+	}
+	if e.left.call != nil {
+		s.expected("a comparison")
 	}
 	return e
 }
 
 func (s *parser) operand() (o operand) {
-	switch c := s.peek(); c {
-	case '@', '$':
+	switch c := s.peek(); {
+	case c == '@' || c == '$':
 		s.pos++
 		o.absolute = c == '$'
 		if c = s.peek(); c == '*' || !endsName[c] {
 			o.steps = s.selector(nil)
 		}
 		o.steps = s.steps(o.steps)
-	case '"', '\'':
+	case c == '"' || c == '\'':
 		o.literal = jsondoc.NewString(nil, s.quoted())
+	case s.accept("length"):
+		o.call = s.call(fnLength)
+	case s.accept("count"):
+		o.call = s.call(fnCount)
+	case s.accept("value"):
+		o.call = s.call(fnValue)
 	default:
 		rest := s.in[s.pos:]
 		if end := bytes.IndexFunc(rest, func(r rune) bool { return !strings.ContainsRune(literalBytes, r) }); end >= 0 {
@@ -305,7 +356,7 @@ func (s *parser) operand() (o operand) {
 		var p jsondoc.Parser
 		var err error
 		if o.literal, err = p.Parse(rest); err != nil {
-			s.expected("'@', '$', a number, a string, true, false or null")
+			s.expected("'@', '$', a number, a string, true, false, null, length, count or value")
 		} else {
 			s.pos += len(rest)
 		}

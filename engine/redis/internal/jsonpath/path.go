@@ -2,12 +2,17 @@
 
 package jsonpath
 
-import "github.com/cachesrv/cachesrv/engine/redis/internal/jsondoc"
+import (
+	"bytes"
+
+	"github.com/cachesrv/cachesrv/engine/redis/internal/jsondoc"
+)
 
 // Path is a parsed path. It aliases the text that it was parsed from, and reuses its buffers for the next Parse.
 type Path struct {
-	steps  []step
-	legacy bool
+	steps    []step
+	legacy   bool
+	extended bool
 }
 
 // step is one selector of a path. The selectors of a union such as [1,2] are consecutive steps.
@@ -33,10 +38,24 @@ const (
 )
 
 // IsLegacy reports whether text is in the legacy syntax, that is, does not start at the root selector $. A name such
-// as $ref is a legacy path.
+// as $ref is a legacy path. As in Redis, so is a $ before a space, which is the name of a member.
 func IsLegacy(text []byte) bool {
-	return len(text) == 0 || text[0] != '$' || len(text) > 1 && text[1] != '.' && text[1] != '['
+	if len(text) == 0 || text[0] != '$' {
+		return true
+	}
+	rest := text[1:]
+	if len(rest) == 0 {
+		return false
+	}
+	if rest[0] < ' ' {
+		rest = bytes.TrimLeft(rest, blanks)
+	}
+	return len(rest) == 0 || rest[0] != '.' && rest[0] != '['
 }
+
+// Extended reports whether the path uses syntax of RFC 9535 that Redis 8.8 and earlier releases of cachesrv refuse or
+// misread: functions, negation, a slice step of 0, or blanks other than spaces.
+func (p *Path) Extended() bool { return p.extended }
 
 // Legacy reports whether the path was written in the legacy syntax.
 func (p *Path) Legacy() bool { return p.legacy }
@@ -45,9 +64,11 @@ func (p *Path) Legacy() bool { return p.legacy }
 func (p *Path) IsRoot() bool { return len(p.steps) == 0 }
 
 // IsStatic reports whether the path consists of single names and indexes, and so has at most one match.
-func (p *Path) IsStatic() bool {
-	for i := range p.steps {
-		if s := &p.steps[i]; s.descend || s.union > 0 || s.kind > selectIndex {
+func (p *Path) IsStatic() bool { return isStatic(p.steps) }
+
+func isStatic(steps []step) bool {
+	for i := range steps {
+		if s := &steps[i]; s.descend || s.union > 0 || s.kind > selectIndex {
 			return false
 		}
 	}

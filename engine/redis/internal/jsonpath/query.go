@@ -168,7 +168,7 @@ func (q *Query) apply(s *step, rest []step, v jsondoc.Value) {
 		if element := v.Index(i); element.Ok() {
 			q.enter(rest, element, i)
 		}
-	case s.kind == selectSlice && v.Kind() == jsondoc.Array:
+	case s.kind == selectSlice && v.Kind() == jsondoc.Array && s.every != 0:
 		q.slice(s, rest, v)
 	case s.kind == selectAll || s.kind == selectFilter:
 		if len(rest) > 0 && rest[0].kind == selectFilter {

@@ -38,6 +38,17 @@ var selections = map[string]string{
 	`$.parts[?(@.id=~"(?i)^g")].id`: `"Gear"`, `$.parts[?(@.id=~"(")].id`: "", `$.parts[?(@.tags.*=~"\\d")].id`: `"bolt"`,
 }
 
+// extendedSelections use syntax that Redis 8.8 lacks.
+var extendedSelections = map[string]string{
+	"$.n[::0]": "", "$.n[3:1:0,2]": "2",
+
+	"$.parts[?!@.stock].id": `"Gear"`, "$.n[?!(@<1 || @>2)]": "1 2", "$.n[?!(@<1) && !(@>1)]": "1", "$.n[?!!(@==1)]": "1", "$.n[?! @>0]": "0",
+
+	"$.parts[?@.price\t==5].id": `"bolt"`, "$.parts[?(@.note\n)].id": `"Gear"`, "$.parts[?@.size\r\n\t&& @.stock\n].id": `"nut"`,
+	".parts[?@.price\n>30].id": `"Gear"`, "$.n[?@\t>\n3]": "4", "$.n[?@==$\n.n\n[1]]": "1", "$\n  .deep\n  .n\t['n']": "5",
+	"$.n[\n1\t:\r4\n:\n2\n,\t0\n]": "1 3 0",
+}
+
 func parseDocument(t testing.TB, text string) jsondoc.Value {
 	t.Helper()
 	v, err := new(jsondoc.Parser).Parse([]byte(text))
@@ -69,9 +80,25 @@ func evaluate(t *testing.T, top jsondoc.Value, path string) (string, error) {
 
 func TestSelect(t *testing.T) {
 	top := parseDocument(t, sample)
-	for path, want := range selections {
+	var p Path
+	for i, table := range []map[string]string{functionSelections, extendedSelections, selections} {
+		for path, want := range table {
+			if got, err := evaluate(t, top, path); err != nil || got != want {
+				t.Errorf("%q selects %s (%v), want %s", path, got, err, want)
+			}
+			if extended := i < 2; p.Parse([]byte(path)) == nil && p.Extended() != extended {
+				t.Errorf("%q: Extended() = %t", path, !extended)
+			}
+		}
+	}
+}
+
+func TestBlanksThatBelongToAName(t *testing.T) {
+	top := parseDocument(t, `{"a\tb":1,"\ta":2,"a\n":{"b":3},"$":{"a":4},"$\n":5,"a":{"b":6}}`)
+	for path, want := range map[string]string{"$.a\tb": "1", "$.\ta": "2", "\ta": "2", "$.a\n": `{"b":3}`, "a\n.b": "3", "$ .a": "4",
+		"$\n": "5", "$['a\n'].b": "3", "$.a\n.b": "6"} {
 		if got, err := evaluate(t, top, path); err != nil || got != want {
-			t.Errorf("%s selects %s (%v), want %s", path, got, err, want)
+			t.Errorf("%q selects %s (%v), want %s", path, got, err, want)
 		}
 	}
 }
@@ -107,7 +134,7 @@ func TestPagedContainersMatchPackedOnes(t *testing.T) {
 
 func TestSyntaxErrors(t *testing.T) {
 	for path, offset := range map[string]int{"": 0, "$.": 2, "$..": 3, "a.": 2, "$...a": 3, "$[": 2, "$[]": 2, "$[1": 3, "$[1,]": 4,
-		"$['a": 4, `$['a\`: 5, `$['\q']`: 3, "$[-]": 3, "$[::0]": 5, "$.a]": 3, "$.a b": 4, "$[?(@.a==)]": 9, "$[?(@.a]": 7, "$[?(@=1)]": 5} {
+		"$['a": 4, `$['a\`: 5, `$['\q']`: 3, "$[-]": 3, "$[?!]": 4, "$.a]": 3, "$.a b": 4, "$[?(@.a==)]": 9, "$[?(@.a]": 7, "$[?(@=1)]": 5} {
 		var syntax *SyntaxError
 		if err := new(Path).Parse([]byte(path)); !errors.As(err, &syntax) || syntax.Offset != offset {
 			t.Errorf("%s: got %v, want an error at %d", path, err, offset)
@@ -118,10 +145,14 @@ func TestSyntaxErrors(t *testing.T) {
 func TestLimits(t *testing.T) {
 	deep := parseDocument(t, strings.Repeat("[", 100)+strings.Repeat("]", 100))
 	for path, want := range map[string]error{
-		"$." + strings.Repeat("a", MaxLength): ErrTooLong,
-		"$[?" + strings.Repeat("(", 1000):     ErrTooDeep,
-		"$" + strings.Repeat("[?@", 1000):     ErrTooDeep,
-		"$..[?(@..*..*..*..*..*..*)]":         ErrTooExpensive,
+		"$." + strings.Repeat("a", MaxLength):       ErrTooLong,
+		"$[?" + strings.Repeat("(", 1000):           ErrTooDeep,
+		"$" + strings.Repeat("[?@", 1000):           ErrTooDeep,
+		"$[?" + strings.Repeat("length(", 1000):     ErrTooDeep,
+		"$[?" + strings.Repeat("!(", 1000):          ErrTooDeep,
+		"$[?" + strings.Repeat("!", 100_000) + "@]": nil,
+		"$..[?count(@..*..*..*..*..*..*)>0]":        ErrTooExpensive,
+		"$..[?(@..*..*..*..*..*..*)]":               ErrTooExpensive,
 	} {
 		if _, err := evaluate(t, deep, path); !errors.Is(err, want) {
 			t.Errorf("%.30s: got %v, want %v", path, err, want)
@@ -134,13 +165,18 @@ func TestWorkOnStringsIsLimited(t *testing.T) {
 	long := `"` + strings.Repeat("a", 120_000) + `"`
 	top := parseDocument(t, `{"s":[`+long+`],"c":[`+long+`],"o":[`+strings.Repeat("{},", 60_000)+`{}]}`)
 	for path, want := range map[string]error{
-		`$.s[?(@ =~ "^[a-c]{3,20}$")]`: nil,
-		`$.o[?($.s[0] == "short")]`:    nil,
-		`$.s[?(@ =~ "[ab]{999}c")]`:    ErrTooExpensive,
-		`$.o[?($.s[0] != $.c[0])]`:     ErrTooExpensive,
-		`$.o[?($.s[0] < $.c[0])]`:      ErrTooExpensive,
-		`$.o[?($.s != $.c)]`:           ErrTooExpensive,
-		`$.o[*][` + long + `]`:         ErrTooExpensive,
+		`$.s[?(@ =~ "^[a-c]{3,20}$")]`:  nil,
+		`$.o[?($.s[0] == "short")]`:     nil,
+		`$.s[?(@ =~ "[ab]{999}c")]`:     ErrTooExpensive,
+		`$.o[?($.s[0] != $.c[0])]`:      ErrTooExpensive,
+		`$.o[?($.s[0] < $.c[0])]`:       ErrTooExpensive,
+		`$.s[?length(@)>0]`:             nil,
+		`$.o[?length($.s[0])>0]`:        ErrTooExpensive,
+		`$.o[?value($.s) <= $.c]`:       ErrTooExpensive,
+		`$.s[?match(@,"[ab]{999}c")]`:   ErrTooExpensive,
+		`$.s[?!search(@,"[ab]{999}c")]`: ErrTooExpensive,
+		`$.o[?($.s != $.c)]`:            ErrTooExpensive,
+		`$.o[*][` + long + `]`:          ErrTooExpensive,
 	} {
 		if _, err := evaluate(t, top, path); !errors.Is(err, want) {
 			t.Errorf("%.30s: got %v, want %v", path, err, want)
@@ -149,8 +185,10 @@ func TestWorkOnStringsIsLimited(t *testing.T) {
 }
 
 func FuzzPath(f *testing.F) {
-	for path := range selections {
-		f.Add(path)
+	for _, table := range []map[string]string{selections, extendedSelections, functionSelections} {
+		for path := range table {
+			f.Add(path)
+		}
 	}
 	top := parseDocument(f, sample)
 	f.Fuzz(func(t *testing.T, path string) {

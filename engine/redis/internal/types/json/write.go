@@ -139,6 +139,9 @@ func (r *request) locate(path *jsonpath.Path) ([]jsondoc.Value, []jsondoc.Locati
 	if !path.IsStatic() {
 		r.unknownToValkey()
 	}
+	if path.Extended() { // a replica that runs Redis or an earlier release could not follow the command
+		r.recordsDocuments = true
+	}
 	matches, locs, err := r.query.Locate(path, r.top())
 	if err == nil && r.query.Disputed() {
 		err = r.differsInValkey()
