@@ -15,9 +15,9 @@ import (
 const maxUserLine = 255
 
 // parseAuthFile reads lines "user:password"; the password goes to the end of the line and may hold colons. The same
-// user may come again with another password, and both are good. Empty lines mean nothing.
+// user may come again with another password, and both are good. Blank lines mean nothing.
 func parseAuthFile(data []byte) (*users, error) {
-	return parseUsers(data, func(u *users, name, rest []byte) { u.add(name, rest) })
+	return parseUsers(data, func(u *users, name, rest []byte) { u.addPassword(name, rest) })
 }
 
 // parsePasswordFile reads lines "user:password" or "user:password:more"; what is behind the second colon is not ours.
@@ -26,9 +26,21 @@ func parsePasswordFile(data []byte) (*users, error) {
 	return parseUsers(data, func(u *users, name, rest []byte) {
 		password, _, _ := bytes.Cut(rest, []byte{':'})
 		if !u.has(name) {
-			u.add(name, password)
+			u.addPassword(name, password)
 		}
 	})
+}
+
+// blanks cannot be seen at the ends of a line.
+const blanks = " \t\r"
+
+// addPassword accepts a password with and without its trailing blanks. They are nearly always an accident, but a client
+// may send them.
+func (u *users) addPassword(name, password []byte) {
+	u.add(name, password)
+	if trimmed := bytes.TrimRight(password, blanks); len(trimmed) > 0 && len(trimmed) < len(password) {
+		u.add(name, trimmed)
+	}
 }
 
 // parseUsers cuts lines and hands on what is before and behind their first colon. A line without a user or without a
@@ -42,13 +54,13 @@ func parseUsers(data []byte, take func(u *users, name, rest []byte)) (*users, er
 	for n := 1; len(data) > 0; n++ {
 		var line []byte
 		line, data, _ = bytes.Cut(data, []byte{'\n'})
-		line = bytes.TrimSuffix(line, []byte{'\r'})
+		line = bytes.TrimLeft(bytes.TrimSuffix(line, []byte{'\r'}), blanks)
 		if len(line) == 0 || line[0] == '#' { // a user that was commented out must not log in as #user
 			continue
 		}
 		name, rest, found := bytes.Cut(line, []byte{':'})
 		switch {
-		case len(line) > maxUserLine:
+		case len(bytes.TrimRight(line, blanks)) > maxUserLine:
 			return nil, fmt.Errorf("line %d: longer than %d bytes", n, maxUserLine)
 		case bytes.IndexByte(line, 0) >= 0:
 			return nil, fmt.Errorf("line %d: contains a NUL byte", n)

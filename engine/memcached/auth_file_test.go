@@ -41,7 +41,7 @@ func TestAuthFile(t *testing.T) {
 
 func TestMalformedFiles(t *testing.T) {
 	for file, want := range map[string]string{
-		"ab\n": "line 1: malformed", "a:b\n:c\n": "line 2: malformed", "a:\n": "line 1: malformed", ":\n": "line 1: malformed", " \n": "line 1: malformed",
+		"ab\n": "line 1: malformed", "a:b\n:c\n": "line 2: malformed", "a:\n": "line 1: malformed", ":\n": "line 1: malformed",
 		"a:b\x00c\n": "line 1: contains a NUL byte", "a:" + strings.Repeat("x", 254): "line 1: longer than 255", "a:b\n\n\nx": "line 4: malformed",
 	} {
 		for _, parse := range []func([]byte) (*users, error){parseAuthFile, parsePasswordFile} {
@@ -60,6 +60,22 @@ func TestMarkedFileOfUsers(t *testing.T) {
 		}
 		if _, err := parse([]byte("\xff\xfea\x00:\x00b\x00\n\x00")); err == nil || !strings.Contains(err.Error(), "UTF-16") {
 			t.Errorf("UTF-16: %v", err)
+		}
+	}
+}
+
+func TestBlanksInFilesOfUsers(t *testing.T) {
+	file := "\ufeff  \r\n\t\na:spaces  \r\n  b:tab\t\n  # c:comment\nd:returns\r\r\ne: \n   "
+	for _, parse := range []func([]byte) (*users, error){parseAuthFile, parsePasswordFile} {
+		u, err := parse([]byte(file))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for pair, want := range map[string]bool{"a:spaces": true, "a:spaces  ": true, "b:tab": true, "d:returns": true,
+			"a:spaces ": false, "# c:comment": false, "  # c:comment": false, "e:": false} {
+			if name, password, _ := strings.Cut(pair, ":"); u.check([]byte(name), []byte(password)) != want {
+				t.Errorf("%q is %v", pair, !want)
+			}
 		}
 	}
 }
@@ -94,8 +110,8 @@ func FuzzAuthFile(f *testing.F) {
 		line := string(name) + ":" + string(password)
 		there, first := false, false
 		for _, l := range strings.Split(string(file), "\n") {
-			l = strings.TrimSuffix(l, "\r")
-			there = there || l == line
+			l = strings.TrimLeft(strings.TrimSuffix(l, "\r"), blanks)
+			there = there || l == line || strings.TrimRight(l, blanks) == line
 			first = first || strings.HasPrefix(l, string(name)+":") && len(name) > 0
 		}
 		there = there && len(name) > 0 && len(password) > 0 && !strings.Contains(string(name), ":")
