@@ -37,21 +37,17 @@ func geoSearchCommands() []*command.Row {
 		cmd.Since, cmd.Sum, cmd.Gone, cmd.Past = since, sum, gone, past
 		return cmd
 	}
-	storing := func(cmd *command.Row) *command.Row {
-		cmd.Roams = storesTwice
-		return cmd
-	}
 	source := command.OneKey(command.RO | command.Reads)
 	return []*command.Row{
 		about(row("geosearch", -7, command.ReadOnly, source, "key:key0 "+shape+with, cmdGEOSEARCH),
 			"6.2.0", "Finds members within a circle, a box or a polygon.", command.Deprecation{}, upperCame, polygonCame),
 		about(row("geosearchstore", -8, command.Write|command.DenyOOM, command.FromTo(command.OW|command.Updates, command.RO|command.Reads), "destination:key0 source:key1 "+shape+"[STOREDIST]", cmdGEOSEARCHSTORE),
 			"6.2.0", "Stores the members within a circle, a box or a polygon as another sorted set.", command.Deprecation{}, upperCame, polygonCame),
-		about(storing(row("georadius", -6, command.Write|command.DenyOOM, storedBehind(6), "key:key0 longitude:double latitude:double "+near+anyNew+store, cmdGEORADIUS)),
+		about(row("georadius", -6, command.Write|command.DenyOOM, storedBehind(6), "key:key0 longitude:double latitude:double "+near+anyNew+store, cmdGEORADIUS),
 			"3.2.0", around, command.Deprecation{Since: "6.2.0", Instead: byPoint}, anyCame, upperCame),
 		about(row("georadius_ro", -6, command.ReadOnly, source, "key:key0 longitude:double latitude:double "+near+anyNew, cmdGEORADIUS),
 			"3.2.10", around, command.Deprecation{Since: "6.2.0", Instead: "`GEOSEARCH` with the `BYRADIUS` argument"}, anyCame),
-		about(storing(row("georadiusbymember", -5, command.Write|command.DenyOOM, storedBehind(5), "key:key0 member "+near+anyOld+store, cmdGEORADIUSBYMEMBER)),
+		about(row("georadiusbymember", -5, command.Write|command.DenyOOM, storedBehind(5), "key:key0 member "+near+anyOld+store, cmdGEORADIUSBYMEMBER),
 			"3.2.0", aroundM, command.Deprecation{Since: "6.2.0", Instead: byBoth}, upperCame),
 		about(row("georadiusbymember_ro", -5, command.ReadOnly, source, "key:key0 member "+near+anyOld, cmdGEORADIUSBYMEMBER),
 			"3.2.10", aroundM, command.Deprecation{Since: "6.2.0", Instead: "`GEOSEARCH` with the `BYRADIUS` and `FROMMEMBER` arguments"}),
@@ -61,18 +57,23 @@ func geoSearchCommands() []*command.Row {
 // storedBehind is a source at 1 and destinations behind words from an argument on.
 func storedBehind(first int) []command.KeySpec {
 	return []command.KeySpec{{Access: command.RO | command.Reads, First: 1, Step: 1},
-		{Access: command.OW | command.Updates, Keyword: "store", First: first, Step: 1}, {Access: command.OW | command.Updates, Keyword: "storedist", First: first, Step: 1}}
+		destination("store", first), destination("storedist", first)}
 }
 
-// storesTwice tells that a request may name several destinations. The last one counts, while the key specs find the first.
-func storesTwice(args [][]byte) bool {
-	n := 0
-	for _, a := range args[min(5, len(args)):] {
-		if command.EqualFold(a, "store") || command.EqualFold(a, "storedist") {
-			n++
-		}
-	}
-	return n > 1
+// destination is the key after the last use of an option, since that is the one that is written.
+func destination(option string, first int) command.KeySpec {
+	return command.KeySpec{Access: command.OW | command.Updates, Keyword: option, First: first, Step: 1,
+		Find: func(args [][]byte) (at, same int, bad bool) {
+			for i := first; i+1 < len(args); i++ {
+				if command.EqualFold(args[i], option) {
+					at = i + 1
+				}
+				if command.EqualFold(args[i], "store") || command.EqualFold(args[i], "storedist") {
+					i++ // a key may be named like an option
+				}
+			}
+			return at, at, false
+		}}
 }
 
 // geoOrder is how results are sorted.
