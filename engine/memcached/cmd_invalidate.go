@@ -16,7 +16,7 @@ import (
 )
 
 var invalidationCommands = []command{
-	{name: "tag", min: 3, key: 1, noreply: 3, run: cmdTAG, flags: flagGrows,
+	{name: "tag", min: 3, key: 1, noreply: 3, run: cmdTAG, flags: flagGrows | flagTags,
 		syntax: "tag <key> <tag>+ [noreply]", about: "Adds tags to the item."},
 	{name: "invalidate", min: 2, noreply: 2, flags: flagData | flagAll, run: cmdINVALIDATE,
 		syntax: "invalidate <tag>+ [noreply]", about: "Removes the items that have one of the tags, and returns their number."},
@@ -43,7 +43,7 @@ type invalidator struct {
 
 func (v *invalidator) init(e *Engine) {
 	v.e, v.worker = e, worker.New("invalidation by prefix", e.log, v.step)
-	v.tags = invalidation.NewTags(e.store, e.store.AddDerived, func(c core.Change) [][]byte {
+	v.tags = invalidation.NewTags(e.store, &e.quotas, e.store.AddDerived, func(c core.Change) [][]byte {
 		return [][]byte{wordUntag, bytes.Clone(c.Key.Name)}
 	})
 }

@@ -39,6 +39,8 @@ const (
 	flagAll                         // changes all items
 	flagText                        // a report that the binary protocol does not have
 	flagRead                        // looks at the item of its key, as retrieval does
+	flagExtends                     // its body is added to the old value instead of replacing it
+	flagTags                        // stores its operands as tags
 )
 
 func (c *command) has(f rowFlag) bool { return c.flags&f != 0 }

@@ -4,26 +4,67 @@ package memcached
 
 import (
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/internal/invalidation"
 	"github.com/cachesrv/cachesrv/engine/internal/quota"
 )
 
 // itemOverhead is an upper estimate of what the store adds to a key and its value.
 const itemOverhead = 64
 
+// largeOverwrite is the size from which it is worth a lookup to evict only for the growth of an item.
+const largeOverwrite = 1024
+
 // makeRoom makes room for what the request may add to its key. Without room, what stores is turned away; handlers that make an item or
 // a longer number only now and then ask x.full. Nothing is locked.
 func (x *call) makeRoom() bool {
 	need := itemOverhead + len(x.key.Name) + len(x.body)
-	x.full = x.e.quotas.On() && !x.admitQuota(need) || x.tx.MakeRoom(need) != nil
+	if x.cmd != nil && x.cmd.has(flagTags) {
+		need += int(invalidation.Cost(x.key.Name, x.operands(2)))
+	}
+	if x.e.quotas.On() && !x.admitQuota(need) {
+		x.full = true
+		return false
+	}
+	if need >= largeOverwrite && !x.tx.Fits(int64(need)) {
+		if bytes, cold := x.replaced(); !cold {
+			need = max(need-bytes, itemOverhead)
+		}
+	}
+	x.full = x.tx.MakeRoom(need) != nil
 	return !x.full
+}
+
+// replaced returns the size of the item that the request overwrites, if any. Nothing is locked.
+func (x *call) replaced() (bytes int, cold bool) {
+	if len(x.body) == 0 || x.cmd == nil || x.cmd.has(flagExtends) || x.cmd.meta != nil && (x.meta.mode == 'A' || x.meta.mode == 'P') {
+		return 0, false
+	}
+	x.tx.Lock1(x.key)
+	defer x.tx.Unlock()
+	if it := x.tx.Peek(0, x.key); it.Ok() {
+		return int(it.Bytes()), it.Cold()
+	}
+	return 0, false
 }
 
 // admitQuota evicts within the key's quota, or refuses the request. A replica's records have no session, and only the
 // primary enforces quotas.
 func (x *call) admitQuota(need int) bool {
+	quotas := &x.e.quotas
+	q := quotas.Find(x.key.Name)
+	if x.s == nil || quotas.HasRoom(q, int64(need)) {
+		return true
+	}
 	var room [1]quota.Demand
-	return x.s == nil || x.e.quotas.HasRoom(x.e.quotas.Find(x.key.Name), int64(need)) ||
-		x.e.quotas.Admit(x.tx, x.e.quotas.Add(room[:0], 0, x.key.Name, int64(need))) == nil
+	list := room[:0]
+	if q != nil {
+		replaced, _ := x.replaced()
+		if replaced > 0 { // which includes the item's real overhead
+			replaced += itemOverhead
+		}
+		list = quotas.Add(list, 0, x.key.Name, int64(need), int64(replaced))
+	}
+	return quotas.Admit(x.tx, list) == nil && x.s.quotaRoom.Hold(list) == nil
 }
 
 // turnAway is for a value that is refused before its handler runs; cmd is the command's name in the log of events. Nothing is locked.

@@ -38,3 +38,48 @@ func TestQuotaIsNotChargedWithAnEarlierBody(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestTagsAreChargedToTheQuota(t *testing.T) {
+	c := newRig(t, "CACHESRV_QUOTA=a PREFIX a: MAXMEMORY 2kb POLICY reject").client()
+	tag := strings.Repeat("t", 1000)
+	if got := c.send("set a:1 0 0 1\r\nx\r\ntag a:1 1" + tag + "\r\ntag a:1 2" + tag + "\r\n"); got != "STORED\r\nOK\r\n"+replyNoMemory+"\r\n" {
+		t.Error(got)
+	}
+	if got := c.send("set a:1 0 0 1\r\nx\r\ntag a:1 2" + tag + "\r\n"); got != "STORED\r\nOK\r\n" {
+		t.Error(got)
+	}
+}
+
+func TestOverwriteCountsByItsGrowth(t *testing.T) {
+	body := strings.Repeat("x", 200_000) + "\r\n"
+	for _, limit := range []string{"reject", "evict", "noeviction", "allkeys-lru"} {
+		isQuota := limit == "reject" || limit == "evict"
+		var settings []string
+		if isQuota {
+			settings = []string{"CACHESRV_QUOTA=a PREFIX a: MAXMEMORY 400kb POLICY " + limit}
+		}
+		r := newRig(t, settings...)
+		c := r.client()
+		c.send("set a:other 0 0 100000\r\n" + body[100_000:] + "set a:k 0 0 200000\r\n" + body)
+		if !isQuota {
+			if err := r.store.SetPolicy(limit); err != nil {
+				t.Fatal(err)
+			}
+			r.store.SetMaxMemory(r.store.Memory().Used + 100_000)
+		}
+		for request, want := range map[string]string{"set a:k 0 0 200000": "STORED", "replace a:k 0 0 200000": "STORED",
+			"add a:k 0 0 200000": "NOT_STORED", "ms a:k 200000": "HD", "ms a:k 200000 MR": "HD"} {
+			if got := c.send(request + "\r\n" + body + "mg a:other\r\n"); got != want+"\r\nHD\r\n" {
+				t.Errorf("%s, %s: %q", limit, request, got)
+			}
+		}
+		if limit != "reject" && limit != "noeviction" {
+			continue
+		}
+		for _, request := range []string{"append a:k 0 0 200000", "ms a:k 200000 MP"} {
+			if got := c.send(request + "\r\n" + body); got != replyNoMemory+"\r\n" {
+				t.Errorf("%s, %s: %q", limit, request, got)
+			}
+		}
+	}
+}

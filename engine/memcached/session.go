@@ -8,6 +8,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/engine"
 	"github.com/cachesrv/cachesrv/engine/internal/budget"
+	"github.com/cachesrv/cachesrv/engine/internal/quota"
 	"github.com/cachesrv/cachesrv/engine/internal/suspension"
 	"github.com/cachesrv/cachesrv/engine/internal/tierwait"
 	"github.com/cachesrv/cachesrv/engine/psync"
@@ -57,6 +58,7 @@ type session struct {
 	operator atomic.Bool // it has sent an order to the group, whose reply must survive a demotion; any goroutine reads it
 
 	suspension suspension.State
+	quotaRoom  quota.Reservation
 }
 
 // Feed implements engine.Session.
@@ -79,6 +81,7 @@ func (s *session) Feed(w *engine.Worker, in []byte) (taken int) {
 			break
 		}
 	}
+	s.quotaRoom.Release()
 	x.finish()
 	return taken
 }
@@ -89,6 +92,7 @@ func (s *session) Want() int { return s.want }
 // Closed implements engine.Session. It gives up its working memory, and its place among the watchers.
 func (s *session) Closed(w *engine.Worker) {
 	s.reserved.Release()
+	s.quotaRoom.Release() // after a panic
 	if s.state == inWatch {
 		s.e.watch.remove(s.c)
 	}

@@ -226,6 +226,7 @@ func (c *client) Closed(*engine.Worker) {
 	c.forgetPaused()
 	c.limit.Release()
 	c.Working.Reserved.Release()
+	c.Quota.Release()
 	c.iam.End()
 	c.untrack()
 }

@@ -5,6 +5,7 @@ package redis
 import (
 	"errors"
 
+	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/replication"
 	"github.com/cachesrv/cachesrv/engine/redis/resp"
@@ -26,7 +27,7 @@ func anyKeys(a command.Access, notes bool) []command.KeySpec {
 func evalCommands() []*command.Row {
 	const plain = command.NoScript | command.Stale | command.SkipMonitor | command.SomeKeys | command.OwnLocks
 	row := func(name, since, what, sum string, fl command.Flags, a command.Access, notes bool, run func(*client) error, says command.Declaration) *command.Row {
-		return &command.Row{Name: name, Arity: -3, Flags: plain | fl, Cats: command.CatScripting, Keys: anyKeys(a, notes), Run: server(run), Declares: says,
+		return &command.Row{Name: name, Arity: -3, Flags: plain | fl, Cats: command.CatScripting, Keys: anyKeys(a, notes), Run: server(run), Declares: says, Replaces: replacedByScript,
 			Group: "scripting", Since: since, Syntax: what + " numkeys:int [key:key0...] [arg...]", Cost: "Depends on the script.", Sum: sum}
 	}
 	return []*command.Row{
@@ -113,6 +114,15 @@ func (c *client) eval(sc *script.Script, keys, args [][]byte) error {
 	r.oom, r.allowOOM = oom, flags&script.AllowOOM != 0
 	r.call.Keys, r.call.Args = keys, args
 	return r.run(sc.Safe)
+}
+
+// replacedByScript is the command.Replacer of scripts. A large argument is taken to be the new value of a declared string;
+// if it is not, the next write evicts for it, as in Redis.
+func replacedByScript(_ *command.Context, it core.Item, _ [][]byte) int64 {
+	if it.Type() != core.String {
+		return 0
+	}
+	return it.Bytes()
 }
 
 // mayRun applies what a script's flags say before it begins. oom: nothing can be evicted for what it may write.

@@ -14,7 +14,7 @@ func functionCommands() []*command.Row {
 	const plain = command.NoScript | command.Stale | command.SkipMonitor | command.SomeKeys | command.OwnLocks
 	all := []string{"request_policy:all_shards", "response_policy:all_succeeded"}
 	fcall := func(name, sum string, fl command.Flags, a command.Access) *command.Row {
-		return &command.Row{Name: name, Arity: -3, Flags: plain | fl, Cats: command.CatScripting, Keys: anyKeys(a, true), Run: server(cmdFCALL), Declares: functionFlags,
+		return &command.Row{Name: name, Arity: -3, Flags: plain | fl, Cats: command.CatScripting, Keys: anyKeys(a, true), Run: server(cmdFCALL), Declares: functionFlags, Replaces: replacedByScript,
 			Group: "scripting", Since: "7.0.0", Syntax: "function numkeys:int [key:key0...] [arg...]", Cost: "Depends on the function.", Sum: sum}
 	}
 	sub := func(name string, arity int, fl command.Flags, syntax, cost, sum string, tips []string, run func(*client) error) *command.Row {

@@ -122,6 +122,7 @@ func (c *client) finish() {
 		c.endRun(c.run.n == 1)
 	}
 	c.W.Ended = c.run.start
+	c.Quota.Release()
 	if c.entered {
 		c.entered = false
 		c.Tx.Leave()

@@ -64,33 +64,26 @@ func (c *client) repay() {
 	}
 }
 
-// estimate is about what a write adds to the store: its own bytes and an item's overhead.
+// estimate is about what a write adds to the store: its own bytes and an item's overhead, less what it overwrites if it
+// is large and that may matter.
 func (c *client) estimate(cmd *command.Row) int {
-	n := 32
+	const overhead = 32
+	n := overhead
 	if cmd.Grows != nil {
-		n += c.growth(c.Args[max(cmd.Single, 1)], cmd.Grows(c.Args))
+		n += int(c.writing(cmd).Growth())
 	}
 	for _, a := range c.Args {
 		n += len(a)
 	}
+	if n >= command.LargeOverwrite && (cmd.Flags&command.DenyOOM != 0 || cmd.Declares != nil) && (c.multi != nil || !c.Tx.Fits(int64(n))) {
+		n = max(n-int(c.writing(cmd).Freed()), overhead)
+	}
 	return n
 }
 
-// growth is how much longer the string at a key gets if it is to have n bytes. It looks the key up only where it matters, so that one
-// bit set in a long bitmap does not evict as much as the bitmap.
-func (c *client) growth(name []byte, n int) int {
-	if n < 1024 {
-		return n
-	}
-	k := c.e.store.Key(name)
-	if !c.Tx.TryLock1(k) {
-		return n
-	}
-	if it := c.Tx.Peek(c.DB, k); it.Ok() {
-		n = max(n-it.ValueLen(), 0)
-	}
-	c.Tx.Unlock()
-	return n
+// writing describes the current request before its handler runs.
+func (c *client) writing(cmd *command.Row) command.Writing {
+	return command.Writing{Context: &c.Context, Cmd: cmd, Locked: c.DenyBlocking}
 }
 
 // errRoom is for the dispatcher alone: a command needs c.short bytes that are not there.
@@ -120,7 +113,7 @@ func (c *client) withRoom(cmd *command.Row) (err error) {
 	mark, before := len(c.W.Out), c.st.lookups()
 	defer c.st.restore(before)
 	for range mostTries {
-		if !c.fit(c.short) {
+		if c.evictInQuotas(cmd); !c.fit(c.short) {
 			break
 		}
 		if err = c.execute(cmd); err != errRoom {

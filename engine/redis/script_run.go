@@ -182,6 +182,8 @@ func (r *runner) admit(cmd *command.Row) error {
 		case cmd.Flags&command.DenyOOM != 0 && r.oom && !r.allowOOM:
 			return command.ErrOOM
 		}
+	}
+	if cmd.Flags&command.Write != 0 {
 		if err := r.checkQuotas(cmd); err != nil {
 			return err
 		}

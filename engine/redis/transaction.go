@@ -295,6 +295,9 @@ func (t *transaction) runLocked(c *client) {
 		mark := len(c.W.Out)
 		err := c.permit(q.Cmd)
 		if err == nil {
+			err = c.checkOverdraft(q.Cmd)
+		}
+		if err == nil {
 			c.findKeys(q.Cmd)
 			if err = c.perform(q.Cmd); err != nil {
 				c.W.Out = c.W.Out[:mark]

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/internal/quota"
 )
 
 const (
@@ -36,9 +37,10 @@ const stripes = 16
 //
 // The tags of a key change only while its shard is locked, or the store is held exclusively.
 type Tags struct {
-	store *core.Store
-	count func(bytes int64)
-	untag func(c core.Change) [][]byte
+	store  *core.Store
+	quotas *quota.Manager
+	count  func(bytes int64)
+	untag  func(c core.Change) [][]byte
 
 	mu     sync.Mutex // serializes replacements of spaces; a leaf
 	spaces atomic.Pointer[View]
@@ -79,8 +81,29 @@ type tag struct {
 
 // NewTags returns an empty index. count gets the changes of its size. untag returns the journal record by which replicas
 // learn that an overwrite has dropped a key's tags: they cannot tell, since some updates reach them as overwrites.
-func NewTags(store *core.Store, count func(bytes int64), untag func(c core.Change) [][]byte) *Tags {
-	return &Tags{store: store, count: count, untag: untag}
+func NewTags(store *core.Store, quotas *quota.Manager, count func(bytes int64), untag func(c core.Change) [][]byte) *Tags {
+	x := &Tags{store: store, quotas: quotas, count: count, untag: untag}
+	quotas.AddSource(x.charge)
+	return x
+}
+
+// charge is the Cost of a key's tags. It ignores that keys share the names of tags, so that a tenant's usage depends
+// neither on other tenants nor on the order of writes.
+func (x *Tags) charge(db int, k core.Key) int64 {
+	s := x.View().lock(db, k)
+	if s == nil {
+		return 0
+	}
+	defer s.mu.Unlock()
+	e := s.keys[string(k.Name)]
+	if e == nil {
+		return 0
+	}
+	n := entryBytes + len(e.name)
+	for _, l := range e.links {
+		n += tagBytes + linkBytes + len(l.tag.name)
+	}
+	return int64(n)
 }
 
 // View returns the current databases. It is nil until the first key is tagged.
@@ -162,6 +185,13 @@ func Cost(key []byte, tags [][]byte) int64 {
 
 // Add tags a key, which must exist, and returns how many of the tags are new. After an error nothing has changed.
 func (x *Tags) Add(db int, k core.Key, tags [][]byte) (added int, err error) {
+	if added, err = x.add(db, k, tags); added > 0 {
+		x.quotas.Recharge(db, k)
+	}
+	return added, err
+}
+
+func (x *Tags) add(db int, k core.Key, tags [][]byte) (added int, err error) {
 	if x.View()[db] == nil {
 		x.edit(func(v View) {
 			if v[db] == nil {
@@ -217,6 +247,14 @@ func (s *stripe) link(e *entry, name []byte) {
 
 // Drop removes the tags of a key and reports whether it had any.
 func (x *Tags) Drop(db int, k core.Key) bool {
+	had := x.drop(db, k)
+	if had {
+		x.quotas.Recharge(db, k)
+	}
+	return had
+}
+
+func (x *Tags) drop(db int, k core.Key) bool {
 	s := x.View().lock(db, k)
 	if s == nil {
 		return false

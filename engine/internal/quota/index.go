@@ -25,6 +25,9 @@ type index struct {
 	store       *core.Store // is charged with the tables
 	keys, bytes atomic.Int64
 	stripes     [stripes]stripe
+
+	reserving sync.Mutex   // serializes increases of reserved
+	reserved  atomic.Int64 // bytes of large writes that have been admitted and may still be running
 }
 
 // stripe has a table for each database, so that a flush or a swap does not visit keys.
@@ -37,14 +40,21 @@ type stripe struct {
 type table struct {
 	db      int
 	entries []entry // a power of two
-	used    int
-	units   int64 // of all entries
+	used    int     // entries
+	keys    int64   // entries with an item
+	units   int64   // of all entries
 }
 
+// entry is free if it has no units. It briefly has only derived ones while the observers learn of a change in turn.
 type entry struct {
-	hash  uint64
-	units uint32 // 0: the entry is free
+	hash          uint64
+	item, derived uint32 // units of the key with its value, and of what the sources keep for it
 }
+
+func (e entry) units() int64 { return int64(e.item) + int64(e.derived) }
+func (e entry) keys() int64  { return int64(min(e.item, 1)) }
+
+func unitsOf(bytes int64) uint32 { return uint32(min((bytes+unit-1)/unit, math.MaxUint32)) }
 
 func (x *index) stripeOf(hash uint64) *stripe { return &x.stripes[hash%stripes] }
 
@@ -68,7 +78,7 @@ func (t *table) home(hash uint64) int { return int(hash/stripes) & (len(t.entrie
 // seek returns the position of a key, or the free one where it belongs.
 func (t *table) seek(hash uint64) int {
 	for i := t.home(hash); ; i = (i + 1) & (len(t.entries) - 1) {
-		if e := &t.entries[i]; e.units == 0 || e.hash == hash {
+		if e := &t.entries[i]; e.units() == 0 || e.hash == hash {
 			return i
 		}
 	}
@@ -79,18 +89,21 @@ func (x *index) has(db int, hash uint64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	at, found := s.find(db)
-	return found && s.tables[at].entries[s.tables[at].seek(hash)].units != 0
+	return found && s.tables[at].entries[s.tables[at].seek(hash)].item != 0
 }
 
-// set records the size of a key, 0 if it is gone, and reports whether it has grown.
-func (x *index) set(db int, hash uint64, bytes int64) (grown bool) {
-	units := uint32(min((bytes+unit-1)/unit, math.MaxUint32))
+// unchanged is an argument of set.
+const unchanged = -1
+
+// set records the bytes of a key's item and those derived from it, and reports whether their sum has grown. An item
+// of 0 bytes is gone, and so is what was derived from it.
+func (x *index) set(db int, hash uint64, item, derived int64) (grown bool) {
 	s := x.stripeOf(hash)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	at, found := s.find(db)
 	if !found {
-		if units == 0 {
+		if item <= 0 && derived <= 0 {
 			return false
 		}
 		s.tables = slices.Insert(s.tables, at, table{db: db})
@@ -100,37 +113,51 @@ func (x *index) set(db int, hash uint64, bytes int64) (grown bool) {
 		x.resize(t, max(2*len(t.entries), minEntries))
 	}
 	i := t.seek(hash)
-	old := t.entries[i].units
-	switch {
-	case old == units:
-		return false
-	case units == 0:
-		x.remove(t, i)
-		x.shrink(s, at)
-		return false
-	case old == 0:
-		t.used++
-		x.keys.Add(1)
+	old := t.entries[i]
+	now := entry{hash, old.item, old.derived}
+	if item != unchanged {
+		now.item = unitsOf(item)
 	}
-	t.entries[i] = entry{hash, units}
-	t.units += int64(units) - int64(old)
-	x.bytes.Add((int64(units) - int64(old)) * unit)
-	return units > old
+	if derived != unchanged {
+		now.derived = unitsOf(derived)
+	}
+	switch {
+	case item == 0 || now.units() == 0:
+		if old.units() != 0 {
+			x.remove(t, i)
+			x.shrink(s, at)
+		}
+		return false
+	case now == old:
+		return false
+	case old.units() == 0:
+		t.used++
+	}
+	t.entries[i] = now
+	x.count(t, now.keys()-old.keys(), now.units()-old.units())
+	return now.units() > old.units()
+}
+
+func (x *index) count(t *table, keys, units int64) {
+	if keys != 0 {
+		t.keys += keys
+		x.keys.Add(keys)
+	}
+	t.units += units
+	x.bytes.Add(units * unit)
 }
 
 // remove frees a position, into which a later entry may move.
 func (x *index) remove(t *table, i int) {
-	units := int64(t.entries[i].units)
-	t.used, t.units, t.entries[i] = t.used-1, t.units-units, entry{}
-	x.keys.Add(-1)
-	x.bytes.Add(-units * unit)
+	x.count(t, -t.entries[i].keys(), -t.entries[i].units())
+	t.used, t.entries[i] = t.used-1, entry{}
 	t.closeGap(i)
 }
 
 // closeGap moves entries back into a position that has been freed, so that seek still reaches them.
 func (t *table) closeGap(gap int) {
 	mask := len(t.entries) - 1
-	for i := (gap + 1) & mask; t.entries[i].units != 0; i = (i + 1) & mask {
+	for i := (gap + 1) & mask; t.entries[i].units() != 0; i = (i + 1) & mask {
 		if (i-t.home(t.entries[i].hash))&mask >= (i-gap)&mask {
 			t.entries[gap], t.entries[i], gap = t.entries[i], entry{}, i
 		}
@@ -155,7 +182,7 @@ func (x *index) resize(t *table, n int) {
 	old := t.entries
 	t.entries = make([]entry, n)
 	for _, e := range old {
-		if e.units != 0 {
+		if e.units() != 0 {
 			t.entries[t.seek(e.hash)] = e
 		}
 	}
@@ -165,7 +192,7 @@ func (x *index) resize(t *table, n int) {
 // drop removes the table at a position.
 func (x *index) drop(s *stripe, at int) {
 	t := &s.tables[at]
-	x.keys.Add(-int64(t.used))
+	x.keys.Add(-t.keys)
 	x.bytes.Add(-t.units * unit)
 	x.store.AddDerived(-int64(len(t.entries)) * entryBytes)
 	s.tables = slices.Delete(s.tables, at, at+1)
@@ -202,7 +229,7 @@ func (x *index) flush(db int, slots *core.Slots) {
 		}
 		t := &s.tables[at]
 		for i := range t.entries {
-			for e := &t.entries[i]; slots.Has(core.Key{Hash: e.hash}.Slot()) && e.units != 0; {
+			for e := &t.entries[i]; slots.Has(core.Key{Hash: e.hash}.Slot()) && e.units() != 0; {
 				x.remove(t, i)
 			}
 		}
@@ -249,7 +276,7 @@ func (s *stripe) sample(out []core.KeyHash, r uint64) []core.KeyHash {
 		t := &s.tables[i]
 		carry += want * int64(t.used)
 		for j := 0; j < len(t.entries) && carry >= total; j++ {
-			if e := &t.entries[(t.home(r)+j)&(len(t.entries)-1)]; e.units != 0 {
+			if e := &t.entries[(t.home(r)+j)&(len(t.entries)-1)]; e.units() != 0 {
 				out, carry = append(out, core.KeyHash{DB: t.db, Hash: e.hash}), carry-total
 			}
 		}

@@ -23,6 +23,10 @@ type Quota struct {
 	index *index // passes to the next definition of the same prefix, like counters
 	*counters
 	queued atomic.Bool // it is in Manager.exceeded
+
+	// level is the usage up to which an excess is evicted in steps, because it is older than the definition. It is at
+	// least MaxMemory, or 0 if unknown.
+	level atomic.Int64
 }
 
 type counters struct{ hits, misses, evicted, rejected atomic.Int64 }
@@ -31,6 +35,7 @@ type counters struct{ hits, misses, evicted, rejected atomic.Int64 }
 type Manager struct {
 	root        atomic.Pointer[trie] // nil without quotas
 	anyExceeded atomic.Bool
+	sources     atomic.Pointer[[]Source] // replaced under mu
 
 	store *core.Store
 	log   hclog.Logger
@@ -167,6 +172,7 @@ func (m *Manager) Define(tx *core.Tx, defined []config.Quota) {
 		tx.AddObserver(observer{m}, core.FromNow)
 	}
 	for _, q := range list {
+		q.settle()
 		m.noteExcess(q)
 	}
 	if scan {

@@ -37,7 +37,7 @@ func (o observer) Prefixes() (list []string) {
 
 func (o observer) Resized(db int, k core.Key, bytes int64) {
 	if q := o.m.Find(k.Name); q != nil && db < o.m.store.Databases() {
-		o.m.track(q, db, k.Hash, bytes)
+		o.m.track(q, db, k.Hash, bytes, unchanged)
 	}
 }
 
@@ -49,8 +49,8 @@ func (o observer) AfterChange(c core.Change, now core.Item) {
 	o.Resized(c.DB, c.Key, bytes)
 }
 
-func (m *Manager) track(q *Quota, db int, hash uint64, bytes int64) {
-	if q.index.set(db, hash, bytes) {
+func (m *Manager) track(q *Quota, db int, hash uint64, item, derived int64) {
+	if q.index.set(db, hash, item, derived) {
 		m.noteExcess(q)
 	}
 }
@@ -96,7 +96,11 @@ func (m *Manager) step(tx *core.Tx, c *cursor) bool {
 	defer tx.SetAccess(tx.SetAccess(core.Headers))
 	visit := func(it core.Item) {
 		if q := m.Find(it.Name()); q != nil {
-			m.track(q, c.db, m.store.Key(it.Name()).Hash, it.Bytes())
+			k := m.store.Key(it.Name())
+			if q.index.set(c.db, k.Hash, it.Bytes(), m.derived(c.db, k)) {
+				q.level.Store(0)
+				m.noteExcess(q)
+			}
 		}
 	}
 	if !m.store.Slotted() {

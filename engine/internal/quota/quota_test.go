@@ -45,7 +45,7 @@ func (r *rig) define(text string) {
 // put writes as a dispatcher does.
 func (r *rig) put(db int, name string, size int) {
 	k, need := r.store.Key([]byte(name)), size+len(name)+32
-	if r.Admit(r.tx, r.Add(nil, db, k.Name, int64(need))) != nil || r.tx.MakeRoom(need) != nil {
+	if r.Admit(r.tx, r.Add(nil, db, k.Name, int64(need), 0)) != nil || r.tx.MakeRoom(need) != nil {
 		r.t.Fatalf("%s was refused", name)
 	}
 	r.tx.Lock1(k)
@@ -180,5 +180,35 @@ func TestSpareCapacityIsChargedAndStaysWithinTheQuota(t *testing.T) {
 	}
 	if spare < 100_000 {
 		t.Errorf("at most %d spare bytes were charged", spare)
+	}
+}
+
+func TestReservationsExcludeEachOther(t *testing.T) {
+	r := newRig(t, core.Options{})
+	r.define("a PREFIX a: MAXMEMORY 1mb POLICY reject")
+	write := r.Add(nil, 0, []byte("a:1"), 600_000, 0)
+	var first, second Reservation
+	if first.Hold(write) != nil || second.Hold(write) == nil {
+		t.Error("want only the first write admitted")
+	}
+	if first.Release(); second.Hold(write) != nil {
+		t.Error("the room was not released")
+	}
+}
+
+// The observers learn of a change in any order.
+func TestDerivedBytesMayPrecedeAndOutlastTheirKey(t *testing.T) {
+	r := newRig(t, core.Options{})
+	x := &index{store: r.store}
+	for i, step := range []struct{ item, derived, keys, bytes int64 }{
+		{unchanged, 80, 0, 80}, {16, unchanged, 1, 96}, {32, unchanged, 1, 112}, {unchanged, 0, 1, 32}, {unchanged, 160, 1, 192},
+		{0, unchanged, 0, 0}, {unchanged, 80, 0, 80}, {unchanged, 0, 0, 0},
+	} {
+		if x.set(0, 1, step.item, step.derived); x.keys.Load() != step.keys || x.bytes.Load() != step.bytes {
+			t.Errorf("step %d: %d keys, %d bytes", i, x.keys.Load(), x.bytes.Load())
+		}
+	}
+	if n := r.store.Memory().Derived; n != 0 {
+		t.Errorf("%d bytes of tables remain", n)
 	}
 }

@@ -29,5 +29,8 @@ func (c *Context) Room(n int64) error {
 	if c.Tx.Fits(n) {
 		return nil
 	}
-	return c.Host.NeedRoom(n)
+	if n -= (Writing{Context: c, Cmd: c.Cmd, Locked: true}).Freed(); c.Tx.Fits(n) {
+		return nil
+	}
+	return c.Host.NeedRoom(max(n, 0))
 }

@@ -34,6 +34,7 @@ type Context struct {
 
 	pending pendingEvent // what the current command's next keyspace event carries
 
+	Quota   QuotaState
 	Working Working
 	Host    Host
 }

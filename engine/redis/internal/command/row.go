@@ -28,6 +28,7 @@ type Row struct {
 	Subs     []*Row
 	Run      func(*Context) error
 	Grows    func(args [][]byte) int                                    // how long a write may make the string that is its first key, beyond its arguments
+	Replaces Replacer                                                   // what a write replaces of a key that it does not overwrite by its key spec
 	Ready    func(c *Context, b *Waiter, k core.Key, it core.Item) bool // of a blocking one: the item of this key would end the wait
 	Late     func(c *Context) []byte                                    // of a blocking command: its reply on timeout, where that depends on the request
 	Declares Declaration                                                // of a script or function
@@ -122,6 +123,7 @@ const (
 	ChecksKeys   // a search that checks the right to each key that it returns, counts or deletes
 	Profiles     // a search that measures its clauses
 	Unlimited    // a user's rate limit never refuses it, because other nodes check this one with it
+	Accrues      // a write without DenyOOM that adds bookkeeping to its keys, so a quota that is far exceeded refuses it
 
 	// inherited are the flags that a command passes on to its subcommands.
 	inherited = Restricted | KeepsCaching | NoHotKeys

@@ -81,7 +81,7 @@ type state struct {
 }
 
 func start(server *command.Server) (command.State, error) {
-	server.Tags = invalidation.NewTags(server.Store, func(n int64) { server.CountIndexMemory(n, n) }, func(c core.Change) [][]byte {
+	server.Tags = invalidation.NewTags(server.Store, &server.Quotas, func(n int64) { server.CountIndexMemory(n, n) }, func(c core.Change) [][]byte {
 		return command.Private("tags-dropped", append([]byte(nil), c.Key.Name...), command.Number(c.DB))
 	})
 	s := &state{server: server}

@@ -42,6 +42,7 @@ func start(server *command.Server) (command.State, error) {
 		maxResults: setting("search-max-search-results"), maxExpansions: setting("search-max-prefix-expansions"),
 		minPrefix: setting("search-min-prefix")}
 	s.catalog.Store(&catalog{entries: map[string]*entry{}, aliases: map[string]string{}})
+	server.Quotas.AddSource(s.bytesOf)
 	return s, nil
 }
 
@@ -196,6 +197,7 @@ func (s *state) edit(modify func(*catalog)) {
 		}
 		if successor == nil || successor.index != e.index {
 			e.index.Close()
+			s.server.Quotas.Recount()
 			s.spawn("freeing an index", e.index.Free)
 			s.cursors.drop(e.usage)
 		}

@@ -37,6 +37,7 @@ func (s *state) AfterChange(c core.Change, now core.Item) {
 			s.put(e, c.View, c.Key, now)
 		}
 	}
+	s.server.Quotas.Recharge(c.DB, c.Key)
 }
 
 // put indexes an item of the entry's type. Its shard is locked.

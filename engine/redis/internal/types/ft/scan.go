@@ -73,8 +73,10 @@ func (s *state) startScan(e *entry) {
 }
 
 func (s *state) scanInBackground(tx *core.Tx, e *entry) {
+	defer s.server.Events.Deliver()
 	tx.Enter()
 	defer tx.Abandon()
+	s.server.Quotas.Admit(tx, nil) // so that the tenant's own keys make room for the index
 	s.scanSome(tx, e)
 }
 
@@ -91,7 +93,7 @@ func (s *state) scanSome(tx *core.Tx, e *entry) {
 		return
 	}
 	full := !tx.Fits(0)
-	if sc.outOfMemory.Store(full && !store.Evicts() && sc.mode == initialScan); sc.outOfMemory.Load() {
+	if sc.outOfMemory.Store((full && !store.Evicts() || s.quotaIsFull(e)) && sc.mode == initialScan); sc.outOfMemory.Load() {
 		return
 	}
 	if full {
@@ -188,6 +190,7 @@ func (s *state) indexKey(tx *core.Tx, e *entry, k core.Key) {
 	err := engine.Catch("indexing", s.server.Log, func() error {
 		if it := tx.Find(0, k); e.accepts(it) {
 			s.put(e, tx, k, it)
+			s.server.Quotas.Recharge(0, k)
 		}
 		return nil
 	})

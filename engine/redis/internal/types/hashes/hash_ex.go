@@ -26,7 +26,7 @@ func hgetexRow() *command.Row {
 }
 
 func hsetexRow() *command.Row {
-	return &command.Row{Name: "hsetex", Arity: -6, Flags: command.Write | command.DenyOOM | command.Fast, Needs: command.FeatureHashEx, Cats: command.CatHash, Keys: command.OneKey(command.RW | command.Updates), Run: cmdHSETEX,
+	return &command.Row{Name: "hsetex", Arity: -6, Flags: command.Write | command.DenyOOM | command.Fast, Needs: command.FeatureHashEx, Cats: command.CatHash, Keys: command.OneKey(command.RW | command.Updates), Run: cmdHSETEX, Replaces: replacedAfterFIELDS,
 		Group: "hash", Since: "8.0.0", Cost: "O(N), N being the number of fields named", Sum: "Sets fields of a hash, optionally with an expiry.",
 		Past:   []command.Change{{Version: "9.1.0", What: "`NX` and `XX`, as in Valkey."}},
 		Syntax: "key:key0 [key-condition:<NX | XX>]^9.1.0 [condition:<FNX | FXX>] [expiration:<" + command.ExOptions + `KEEPTTL>] fields:{"FIELDS" numfields:int data:{field value}...}`}

@@ -61,11 +61,11 @@ func rows() []*command.Row {
 				Since: "1.0.0", Syntax: "key:key0 [path]", Cost: perSize, Sum: "Returns the memory that values take."},
 		}},
 
-		{Name: "json.set", Arity: -4, Flags: grow, Keys: command.OneKey(command.RW | command.Updates), Run: handler(cmdSET), Cost: perSize,
+		{Name: "json.set", Arity: -4, Flags: grow, Keys: command.OneKey(command.RW | command.Updates), Run: handler(cmdSET), Replaces: replacedMatches, Cost: perSize,
 			Syntax: `key:key0 path value [condition:<NX | XX>] ["FPHA" width:<BF16 | FP16 | FP32 | FP64>]`,
 			Sum:    "Creates a document, replaces values or adds a member."},
 		{Name: "json.mset", Arity: -4, Flags: grow, Keys: []command.KeySpec{{Access: command.RW | command.Updates, First: 1, Last: -1, Step: 3}},
-			Run: handler(cmdMSET), Since: "2.6.0", Syntax: "triplet:{key:key0 path value}...", Cost: perSize, Sum: "Sets values in several documents atomically."},
+			Run: handler(cmdMSET), Replaces: replacedMatches, Since: "2.6.0", Syntax: "triplet:{key:key0 path value}...", Cost: perSize, Sum: "Sets values in several documents atomically."},
 		{Name: "json.merge", Arity: -4, Flags: grow, Keys: command.OneKey(command.RW | command.Updates), Run: handler(cmdMERGE),
 			Since: "2.6.0", Syntax: "key:key0 path value", Cost: perSize, Sum: "Applies a JSON merge patch to values."},
 		{Name: "json.del", Arity: -2, Flags: write, Keys: deletes, Run: handler(cmdDEL),

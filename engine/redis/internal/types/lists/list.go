@@ -33,7 +33,7 @@ func commands() []*command.Row {
 		{Name: "lrem", Arity: 4, Flags: command.Write, Cats: command.CatList, Keys: command.OneKey(command.RW | command.Deletes), Run: cmdLREM,
 			Group: "list", Since: "1.0.0", Syntax: "key:key0 count:int element", Cost: "O(N), N being the number of elements of the list",
 			Sum: "Deletes elements that equal a value."},
-		{Name: "lset", Arity: 4, Flags: command.Write | command.DenyOOM, Cats: command.CatList, Keys: command.OneKey(command.RW | command.Updates), Run: cmdLSET,
+		{Name: "lset", Arity: 4, Flags: command.Write | command.DenyOOM, Cats: command.CatList, Keys: command.OneKey(command.RW | command.Updates), Run: cmdLSET, Replaces: replacedElement,
 			Group: "list", Since: "1.0.0", Syntax: "key:key0 index:int element", Cost: "O(1) near the ends, else O(N), N being the number of listpacks from the nearer end",
 			Sum: "Replaces an element by its index."},
 		{Name: "ltrim", Arity: 4, Flags: command.Write, Cats: command.CatList, Keys: command.OneKey(command.RW | command.Deletes), Run: cmdLTRIM,

@@ -26,7 +26,7 @@ func algebraCommands() []*command.Row {
 		{Name: "sintercard", Arity: -3, Flags: command.ReadOnly, Cats: command.CatSet, Keys: command.CountedAt(1, command.RO|command.Reads), Run: cmdSINTERCARD,
 			Group: "set", Since: "7.0.0", Syntax: `numkeys:int key:key0... ["LIMIT" limit:int]`, Cost: smallest,
 			Sum: "Counts the members of the intersection of sets, up to a limit."},
-		{Name: "sinterstore", Arity: -3, Flags: command.Write | command.DenyOOM, Cats: command.CatSet, Keys: command.ToAll(command.RW|command.Updates, command.RO|command.Reads), Run: cmdSINTERSTORE,
+		{Name: "sinterstore", Arity: -3, Flags: command.Write | command.DenyOOM, Cats: command.CatSet, Keys: command.ToAll(command.RW|command.Updates, command.RO|command.Reads), Run: cmdSINTERSTORE, Replaces: command.WholeValue,
 			Group: "set", Since: "1.0.0", Syntax: "destination:key0 key:key1...", Cost: smallest, Sum: "Stores the intersection of sets."},
 		{Name: "sunion", Arity: -2, Flags: command.ReadOnly, Cats: command.CatSet, Keys: command.AllKeys(command.RO | command.Reads), Run: cmdSUNION, Tips: anyOrder,
 			Group: "set", Since: "1.0.0", Syntax: "key:key0...", Cost: all, Sum: "Returns the union of sets."},

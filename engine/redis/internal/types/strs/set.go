@@ -12,7 +12,7 @@ import (
 )
 
 func setRow() *command.Row {
-	return &command.Row{Name: "set", Arity: -3, Flags: command.Write | command.DenyOOM | command.Brief, Values: setValues, Cats: command.CatString, Run: cmdSET,
+	return &command.Row{Name: "set", Arity: -3, Flags: command.Write | command.DenyOOM | command.Brief, Values: setValues, Cats: command.CatString, Run: cmdSET, Replaces: command.WholeValue,
 		Keys: []command.KeySpec{{Notes: "reads only with `GET`", Access: command.RW | command.Reads | command.Updates | command.Variable, First: 1, Step: 1, Exactly: setAccess}},
 		Past: []command.Change{{Version: "2.6.12", What: "`EX`, `PX`, `NX` and `XX`."}, {Version: "6.0.0", What: "`KEEPTTL`."}, {Version: "6.2.0", What: "`GET`, `EXAT` and `PXAT`."},
 			{Version: "7.0.0", What: "`NX` together with `GET`."}, {Version: "8.1.0", What: "`IFEQ`, as in Valkey."}, {Version: "8.4.0", What: "`IFNE`, `IFDEQ` and `IFDNE`."}},

@@ -59,7 +59,7 @@ func Family() command.Family {
 			row("ts.incrby", -3, adds, write, cmdINCRBY, "8.0.0", incr, perChunk, "Adds a sample that is the last value plus a number."),
 			row("ts.decrby", -3, adds, write, cmdDECRBY, "8.0.0", incr, perChunk, "Adds a sample that is the last value minus a number."),
 			row("ts.del", 4, command.Write|command.Linked, write, cmdDEL, "8.0.0", "key:key0 from to", scanned, "Deletes the samples in a time range."),
-			row("ts.createrule", -5, command.Write|command.Linked|command.Fast, command.KeySpan(2, change), cmdCREATERULE, "8.0.0",
+			row("ts.createrule", -5, command.Write|command.Accrues|command.Linked|command.Fast, command.KeySpan(2, change), cmdCREATERULE, "8.0.0",
 				`source:key0 destination:key0 "AGGREGATION" aggregator duration:int [align:int]`, "O(1)", "Downsamples one time series into another from now on."),
 			row("ts.deleterule", 3, command.Write|command.Linked, command.KeySpan(2, change), cmdDELETERULE, "8.0.0", "source:key0 destination:key0", "O(1)", "Deletes a compaction rule."),
 			row("ts.get", -2, command.ReadOnly|command.Linked|command.Brief, read, cmdGET, "8.0.0", "key:key0 [LATEST]", "O(1)", "Returns the newest sample."),
