@@ -98,8 +98,29 @@ func (c *Conn) setIn(b []byte) {
 		c.srv.resized(d, reused)
 		c.queryCap.Store(held)
 	}
+	if c.inExempt != 0 {
+		c.setInExempt(0)
+	}
 	c.in = b
 	c.queryLen.Store(int64(len(b)))
+}
+
+// maxExemptInput keeps ExemptInput within the memory that a server needs beyond its limit anyway.
+const maxExemptInput = 8 << 20
+
+// ExemptInput stops counting the input buffer toward the store's limit until Feed has returned and the buffer is
+// replaced. It is for a request that overwrites as much as it brings: nothing should be evicted for that. Call it in Feed.
+func (c *Conn) ExemptInput() {
+	if c != nil && c.in != nil {
+		c.setInExempt(min(c.queryCap.Load(), maxExemptInput))
+	}
+}
+
+func (c *Conn) setInExempt(n int64) {
+	if c.srv.store != nil {
+		c.srv.store.AddForeign(c.inExempt - n)
+	}
+	c.inExempt = n
 }
 
 // recycle returns a heap buffer to the pool unless its successor is a slice of it, and reports whether the pool kept it.

@@ -77,6 +77,7 @@ type Conn struct {
 	expected  int   // length of the last large request, while the next one is likely to be as long; else 0
 	inArea    *area // where in lies if it is long, else nil; outArea likewise
 	outArea   *area
+	inExempt  int64      // bytes of in that do not count; see ExemptInput
 	outHeld   int64      // bytes accounted for out
 	reply     *heldReply // the reservation of a large reply in out, else nil
 	limits    *Limits    // own limits, nil: the server's

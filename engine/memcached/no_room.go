@@ -27,6 +27,9 @@ func (x *call) makeRoom() bool {
 	}
 	if need >= largeOverwrite && !x.tx.Fits(int64(need)) {
 		if bytes, cold := x.replaced(); !cold {
+			if bytes >= need/2 && x.s != nil {
+				x.s.c.ExemptInput()
+			}
 			need = max(need-bytes, itemOverhead)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/core"
 	"github.com/cachesrv/cachesrv/engine/internal/quota"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
 const quotaFull = "-OOM command not allowed: quota 'a' is exceeded"
@@ -227,4 +228,16 @@ func TestConcurrentWritesShareTheRoomOfAQuota(t *testing.T) {
 		c.runAll("flushall")
 	}
 	c.starts(":4000001", "setrange a:all 4000000 x") // no reservation remains
+}
+
+func TestBufferOfAnOverwriteNeedsNoRoom(t *testing.T) {
+	r, value := newRig(t, core.Options{}), strings.Repeat("x", 2<<20)
+	r.client().must("set", "k", value)
+	w := dial(t, r.listen())
+	w.expect("+PONG\r\n", "ping")
+	before := r.store.Foreign()
+	r.store.SetMaxMemory(r.store.Memory().Used + 1<<20)
+	w.expect("+OK\r\n", "set", "k", value)
+	w.expect("-"+command.ErrOOM.Error()+"\r\n", "set", "new", value[:900_000])
+	r.until("the buffers are released", func() bool { return r.store.Foreign() == before })
 }

@@ -76,7 +76,11 @@ func (c *client) estimate(cmd *command.Row) int {
 		n += len(a)
 	}
 	if n >= command.LargeOverwrite && (cmd.Flags&command.DenyOOM != 0 || cmd.Declares != nil) && (c.multi != nil || !c.Tx.Fits(int64(n))) {
-		n = max(n-int(c.writing(cmd).Freed()), overhead)
+		freed := int(c.writing(cmd).Freed())
+		if freed >= n/2 {
+			c.conn.ExemptInput()
+		}
+		n = max(n-freed, overhead)
 	}
 	return n
 }
