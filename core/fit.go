@@ -84,7 +84,7 @@ func (f *Fitter) target() int64 {
 	if limit := f.s.evictor.limit.Load(); limit > 0 && limit-f.s.foreign.Load() <= DataLimit(f.s.container) {
 		return limit
 	}
-	return min(f.s.container/4*3, DataLimit(f.s.container))
+	return min(f.s.container/4*3, DataLimit(f.s.container)/8*7)
 }
 
 // Fit is called after every few keys, between Enter and Leave and without locks. Its error is an *OversizeError.
@@ -107,13 +107,8 @@ func (f *Fitter) Fit(t *Tx) error {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.refusal == "" && (f.evicted.Load() > 0 || s.dataBytes() > most) {
-		t.Enter()
-		for target := f.target(); s.used() > target && f.chooser.evictOne(s, t.now) == nil; {
-		}
-		t.Leave()
-	}
-	if s.dataBytes() > most {
+	// Other goroutines load meanwhile, so only a failed eviction shows that the data cannot fit.
+	if (f.evicted.Load() > 0 || s.dataBytes() > most) && !f.evict(t) && s.dataBytes() > most {
 		return f.Oversize(s.whyNotEvicted())
 	}
 	if f.sparse() {
@@ -121,6 +116,21 @@ func (f *Fitter) Fit(t *Tx) error {
 		f.packed.Store(s.mem.Mapped())
 	}
 	return nil
+}
+
+// evict reports whether it has reached the target. mu is held, and t is not in the store.
+func (f *Fitter) evict(t *Tx) bool {
+	if f.refusal != "" {
+		return false
+	}
+	t.Enter()
+	defer t.Leave()
+	for target := f.target(); f.s.used() > target; {
+		if f.chooser.evictOne(f.s, t.now) != nil {
+			return false
+		}
+	}
+	return true
 }
 
 // outrunsFreeing reports that the pages of flushed data, which are freed in the background, are needed for the new data.
