@@ -74,8 +74,12 @@ func must[T any](v T, err error) T {
 	return v
 }
 
+func insert(x *Index, label uint64, v Vector) error {
+	return x.Insert(label, x.Prepare(label, v, label))
+}
+
 func put(t testing.TB, x *Index, label int, v Vector) {
-	if err := x.Put(uint64(label), v); err != nil {
+	if err := insert(x, uint64(label), v); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -37,11 +37,6 @@ func (x *Index) Has(label uint64) bool {
 	return ok
 }
 
-// Put adds or replaces the vector of a label. With ErrNoMemory nothing has changed.
-func (x *Index) Put(label uint64, v Vector) error {
-	return x.Insert(label, Insertion{vector: v, hash: mix(label)})
-}
-
 // Delete removes the vector of a label, and reports whether it had one.
 func (x *Index) Delete(label uint64) bool {
 	slot, ok := x.slots.get(label)
