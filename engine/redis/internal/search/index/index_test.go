@@ -185,16 +185,19 @@ func TestDeadline(t *testing.T) {
 	for i := range 50 {
 		f.put(fmt.Sprint(i), randomRecord(rnd, false))
 	}
-	m := f.start(strings.Repeat("@n:[0 999] ", 200), Request{Deadline: time.Unix(1, 0)})
-	hits, err := m.Next(100)
-	if !errors.Is(err, ErrTimeout) {
-		t.Errorf("got %d hits and %v", len(hits), err)
-	}
-	got := keysOf(hits)
-	m.Deadline = time.Time{}
-	hits, err = m.Next(100)
-	if got = append(got, keysOf(hits)...); err != nil || !slices.Equal(got, f.keys("@n:[0 999]")) {
-		t.Errorf("after a timeout, the run has returned %v and %v", got, err)
+	slow := "(" + strings.Repeat("@n:[0 999] ", 200) + ")"
+	for _, s := range []string{slow, slow + "=>[KNN 5 @v $v]"} {
+		m := f.start(s, Request{Deadline: time.Unix(1, 0)})
+		hits, err := m.Next(100)
+		if !errors.Is(err, ErrTimeout) {
+			t.Errorf("got %d hits and %v", len(hits), err)
+		}
+		got := keysOf(hits)
+		m.Deadline = time.Time{}
+		hits, err = m.Next(100)
+		if got = append(got, keysOf(hits)...); err != nil || !slices.Equal(got, f.keys(s)) {
+			t.Errorf("after a timeout, the run has returned %v and %v", got, err)
+		}
 	}
 	f.Close()
 	if _, err := f.start("*", Request{}).Next(1); !errors.Is(err, ErrClosed) {

@@ -83,8 +83,9 @@ type Matches struct {
 	unreserved      int64
 
 	scoring
-	neighbors   []Hit // of KNN, that have not been returned
-	searched    bool  // for them
+	neighbors   []Hit    // of KNN, that have not been returned
+	searched    bool     // for them
+	nearest     *Ranking // of the search for them
 	nearestCost cost
 	copies      strings.Builder
 	batch       []Hit
@@ -97,13 +98,7 @@ func (x *Index) Match(p *Plan, request Request) *Matches {
 }
 
 // Close ends a run. Only StillMatches and Steps may be called afterwards.
-func (m *Matches) Close() {
-	if m.paused {
-		m.x.mu.RLock()
-		defer m.x.mu.RUnlock()
-		m.setPaused(false)
-	}
-}
+func (m *Matches) Close() { m.setPaused(false) }
 
 func (m *Matches) setPaused(paused bool) {
 	if m.paused == paused {
@@ -120,6 +115,8 @@ func (m *Matches) setPaused(paused bool) {
 
 // noteChange tells the paused runs that the document of a slot is about to be replaced or removed.
 func (x *Index) noteChange(slot uint32, replaced bool) {
+	x.pausedMu.Lock()
+	defer x.pausedMu.Unlock()
 	for m := range x.paused {
 		switch {
 		case !replaced && m.rewritten != nil:
@@ -155,7 +152,7 @@ func (m *Matches) lock() bool {
 }
 
 func (m *Matches) unlock() {
-	m.setPaused(m.started && (m.next <= m.horizon || m.rewritten != nil))
+	m.setPaused(m.started && m.unfinished())
 	m.x.mu.RUnlock()
 }
 
@@ -381,7 +378,7 @@ func (m *Matches) Next(n int) ([]Hit, error) {
 		return nil, m.err
 	}
 	if m.plan.nearest != nil {
-		m.findNeighbors()
+		m.findNeighbors(false)
 		hits := m.neighbors[:min(n, len(m.neighbors))]
 		m.neighbors = m.neighbors[len(hits):]
 		return hits, m.err
@@ -407,7 +404,7 @@ func (m *Matches) Count() (n int, err error) {
 		return 0, m.err
 	}
 	if m.plan.nearest != nil {
-		m.findNeighbors()
+		m.findNeighbors(false)
 		n, m.neighbors = len(m.neighbors), nil
 		return n, m.err
 	}
@@ -426,6 +423,8 @@ func (m *Matches) knowsCount() bool {
 	return m.clause.exact && m.next == 1 && m.only == nil && m.Visible == nil && m.x.timedKeys == 0 && m.x.timedFields == 0 &&
 		m.x.lastID == m.horizon && m.x.ids.len == m.documents && !m.Profile
 }
+
+func (m *Matches) unfinished() bool { return m.next <= m.horizon || m.rewritten != nil }
 
 func (m *Matches) finish() { m.next, m.rewritten = m.horizon+1, nil }
 

@@ -78,27 +78,29 @@ func (m *Matches) openVectorRange(n *node, candidates int) iterator {
 	}}
 }
 
-// findNeighbors finds the K nearest of the documents that the root matches, once. After a timeout they are the nearest
-// of some of them.
-func (m *Matches) findNeighbors() {
+// findNeighbors finds the K nearest of the documents that the root matches. After an error it goes on with the next
+// call, unless the caller makes do with the nearest so far.
+func (m *Matches) findNeighbors(partial bool) {
 	if m.searched {
 		return
 	}
-	m.searched = true
 	n, start := m.plan.nearest, time.Now()
-	if k := min(n.Vector.K, m.x.ids.len); k > 0 {
-		best := NewRanking(k, false)
-		if !m.searchNearest(n, best) {
-			m.scanNearest(n, best)
+	if m.nearest == nil {
+		m.nearest = NewRanking(min(n.Vector.K, m.x.ids.len), false)
+		if m.nearest.k == 0 || m.searchNearest(n, m.nearest) {
+			m.finish()
 		}
-		m.neighbors = best.Sorted()
 	}
-	m.finish()
-	m.nearestCost = cost{uint64(len(m.neighbors)), time.Since(start)}
+	m.scanNearest(n, m.nearest)
+	if m.nearestCost.took += time.Since(start); m.err == nil || partial {
+		m.searched, m.neighbors = true, m.nearest.Sorted()
+		m.nearestCost.matches = uint64(len(m.neighbors))
+		m.finish()
+	}
 }
 
 func (m *Matches) scanNearest(n *node, best *Ranking) {
-	for m.rewind(); m.advance(); {
+	for m.rewind(); m.unfinished() && m.advance(); {
 		if d, ok := m.distance(n, m.slot()); ok {
 			m.offer(best, expr.Num(float64(d)))
 		}

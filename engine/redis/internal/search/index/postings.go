@@ -27,6 +27,14 @@ const (
 	maxHeader        = 2 * binary.MaxVarintLen64
 )
 
+// fullBlock is the length of a full block, for postings with some size of occurrences. Those of tags are denser.
+func fullBlock(size int) int {
+	if size == 0 {
+		return blockBytes / 4
+	}
+	return blockBytes
+}
+
 // limits bound the scores of some postings. They are not lowered when one is removed.
 type limits struct {
 	impact    float32 // the highest frequency × document score / frequency of the document's most frequent term
@@ -118,7 +126,7 @@ func (t *term) add(a *account, id DocID, data occurrences, l limits) bool {
 		if b.last == id {
 			return true
 		}
-		if header := appendHeader(scratch[:0], id-b.last, len(data)); int(b.data.len)+len(header)+len(data) <= blockBytes {
+		if header := appendHeader(scratch[:0], id-b.last, len(data)); int(b.data.len)+len(header)+len(data) <= fullBlock(len(data)) {
 			if !b.extend(a, header, data, id, l) {
 				return false
 			}
@@ -138,7 +146,7 @@ func (t *term) add(a *account, id DocID, data occurrences, l limits) bool {
 
 // extend appends a header, and the bytes that follow it up to the end of the posting of last.
 func (b *block) extend(a *account, header, rest []byte, last DocID, l limits) bool {
-	if !b.data.grow(a, len(header)+len(rest), blockBytes) {
+	if !b.data.grow(a, len(header)+len(rest), fullBlock(len(rest))) {
 		return false
 	}
 	b.data.len += uint32(len(header) + len(rest))
@@ -193,16 +201,16 @@ func (t *term) remove(a *account, id DocID) (size int, found bool) {
 		t.dropBlock(a, i)
 		return end - start, true
 	}
-	if i == 0 || !t.merge(a, i) {
+	if i == 0 || !t.merge(a, i, fullBlock(end-start)/2) {
 		b.data.trim(a)
 	}
 	return end - start, true
 }
 
-// merge appends a block to the one before it if both are small, and reports whether it did.
-func (t *term) merge(a *account, i int) bool {
+// merge appends a block to the one before it if both fit in a limit, and reports whether it did.
+func (t *term) merge(a *account, i, limit int) bool {
 	before, b := &t.blocks[i-1], &t.blocks[i]
-	if before.data.len+b.data.len > blockBytes/2 {
+	if int(before.data.len+b.data.len) > limit {
 		return false
 	}
 	var scratch [maxHeader]byte

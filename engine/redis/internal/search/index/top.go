@@ -32,7 +32,7 @@ func (m *Matches) Top(k int, o Order) (hits []Hit, total int, err error) {
 	best := NewRanking(k, o.Descending && o.Value != ByScore)
 	switch {
 	case m.plan.nearest != nil:
-		m.findNeighbors()
+		m.findNeighbors(true)
 		for _, hit := range m.neighbors {
 			key := scoreKey(hit.Score)
 			if o.Value != ByScore {
@@ -153,7 +153,7 @@ type rank struct {
 
 const rankBytes = 40
 
-// NewRanking returns an empty ranking for a positive k.
+// NewRanking returns an empty ranking for a positive k, or for 0 if nothing is offered.
 func NewRanking(k int, descending bool) *Ranking {
 	return &Ranking{k: k, descending: descending, heap: make([]rank, 0, min(k, 32)), hits: make([]Hit, 0, min(k, 32))}
 }
