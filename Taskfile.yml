@@ -154,6 +154,12 @@ tasks:
     deps: [install, build]
     cmds: ['CACHESRV_BIN={{.BIN}} go test -tags=campaign -count=1 -v -timeout 30m ./e2e/memory']
 
+  campaign:search:
+    desc: Compare 10,000 random queries and aggregations with RediSearch 2.10, whose module is at MODULE
+    deps: [install, build]
+    requires: {vars: [MODULE]}
+    cmds: ['REDISEARCH_MODULE={{.MODULE}} CACHESRV_BIN={{.BIN}} go test -tags=campaign -count=1 -v -timeout 30m ./e2e/search']
+
   campaign:global:
     desc: Simulate a crash at every step of each operation of a global datastore, and 2,000 random schedules of requests and faults in three regions
     cmds: ['CACHESRV_SCHEDULES=2000 go test -count=1 -timeout 30m ./service/internal/global']
@@ -301,6 +307,11 @@ tasks:
     desc: Compare every workload on the Redis data types with redis-server
     deps: [build]
     cmds: ['{{.BIN}} bench --spawn /usr/bin/redis-server,redis --pipeline 16 --workload all --duration 1s --rounds 5']
+
+  bench:costs:
+    desc: Run every write command on a value of size N and 10 N, beside Valkey, Redis 8 and memcached
+    deps: [install, build]
+    cmds: ["CACHESRV_BIN={{.BIN}} go test ./e2e/costs -run '^$' -bench WriteCosts -benchtime 1x -timeout 60m"]
 
   bench:types-memory:
     desc: Compare the memory of a million items in large and small collections with redis-server
