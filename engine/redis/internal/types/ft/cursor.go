@@ -41,6 +41,7 @@ type cursor struct {
 	bytes int // that cursors has counted; 0 until it is first kept
 	timer *time.Timer
 
+	page   int // bytes of the last page
 	stalls int // reads in a row that have timed out without progress
 }
 
@@ -52,9 +53,12 @@ type cursors struct {
 	bytes int // includes those that are being read
 }
 
-// keep stores a cursor until it is taken, or has been idle for too long. It refuses one that has grown beyond limit.
-func (cs *cursors) keep(c *cursor, limit int64) error {
-	bytes := c.plan + c.x.pipeline.Held() + c.x.feed.suspend()
+// suspend returns the memory that the cursor needs while it is idle.
+func (c *cursor) suspend() int { return c.plan + c.x.pipeline.Held() + c.x.feed.suspend() }
+
+// keep stores a suspended cursor until it is taken, or has been idle for too long. It refuses one that has grown beyond
+// the limit of all.
+func (cs *cursors) keep(c *cursor, bytes int, limit int64) error {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	if c.bytes == 0 && c.user != coordinator && cs.countOn(c.usage) >= maxCursors {
@@ -158,11 +162,12 @@ func (r *request) readCursor(c *cursor, reply func(t table, id int64) error) err
 	}()
 	t, err := r.nextPage(c)
 	repeated := errors.Is(err, command.ErrNoWorkingMemory)
-	if repeated {
-		limit += int64(c.x.pipeline.Held()) // the page has been reserved, and is about to be sent
-	}
 	if c.bytes > 0 && (repeated || errors.Is(err, errTimeout) || errors.Is(err, errLockedKey) || errors.Is(err, errInTransaction)) {
-		if refused := r.cursors.keep(c, limit); refused != nil {
+		bytes := c.suspend()
+		if repeated { // the page is about to be sent, and must not make other cursors fail
+			bytes = c.bytes
+		}
+		if refused := r.cursors.keep(c, bytes, limit); refused != nil {
 			return refused
 		}
 		kept = true
@@ -173,7 +178,7 @@ func (r *request) readCursor(c *cursor, reply func(t table, id int64) error) err
 	if !c.x.pipeline.Discard(len(t.rows)) {
 		return reply(t, 0)
 	}
-	if err := r.cursors.keep(c, limit); err != nil {
+	if err := r.cursors.keep(c, c.suspend(), limit); err != nil {
 		return err
 	}
 	kept = true
@@ -187,10 +192,7 @@ func (r *request) nextPage(c *cursor) (t table, err error) {
 	if first {
 		err = r.checkTimeout(x.outcome) // of the shards that have sorted or grouped
 	} else {
-		x.request, x.advanced = r, false
-		x.g.renewDeadline()
-		x.pipeline.Resume()
-		err = x.feed.resume(c.count)
+		err = r.resumeCursor(c)
 	}
 	if err != nil {
 		return t, err
@@ -211,7 +213,26 @@ func (r *request) nextPage(c *cursor) (t table, err error) {
 	}
 	t = x.table(rows[:min(c.count, len(rows))])
 	t.outcome.TimedOut = t.outcome.TimedOut || short
+	c.page = 0
+	for i := range t.rows {
+		c.page += t.rows[i].Bytes()
+	}
 	return t, r.reserveTable(t)
+}
+
+// resumeCursor first reserves for a page like the last, so that a request which has to wait holds no rows meanwhile.
+func (r *request) resumeCursor(c *cursor) error {
+	x := c.x
+	x.request, x.advanced = r, false
+	x.g.renewDeadline()
+	x.pipeline.Resume()
+	if err := r.ReserveReply(int64(c.page)); err != nil {
+		return err
+	}
+	if err := x.pipeline.Fit(min(c.page, r.Server.MaxReply-x.pipeline.Held())); err != nil {
+		return err
+	}
+	return x.feed.resume(c.count)
 }
 
 func (r *request) replyPage(t table, id int64) error {
