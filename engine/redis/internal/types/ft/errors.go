@@ -22,7 +22,6 @@ var (
 	errOtherDatabase error = command.ReplyError("ERR indexes belong to database 0")
 	errNoAccess      error = command.ReplyError("NOPERM No permissions to access the keys with the index's prefixes")
 	errNoTemporary   error = command.ReplyError("NOPERM TEMPORARY needs the permission to run FT.DROPINDEX on all keys with the index's prefixes")
-	errNoProfile     error = command.ReplyError("NOPERM FT.PROFILE needs the permission to read all keys")
 	errNoConfig      error = command.ReplyError("NOPERM FT.CONFIG SET needs the permission to run CONFIG SET")
 	errRebuilding    error = command.ReplyError("LOADING the index is being rebuilt")
 	errCursorMemory  error = command.ReplyError("OOM the rows that cursors keep exceed their limit of a sixteenth of maxmemory; omit SORTBY and GROUPBY, or delete other cursors")

@@ -23,9 +23,6 @@ func cmdPROFILE(r *request) error {
 	if a.err != nil {
 		return a.err
 	}
-	if _, allowed := r.client().KeyRights(false); allowed != nil { // terms, counters and times are those of all documents
-		return errNoProfile
-	}
 	return r.runQuery(func(e *entry) error {
 		if aggregates {
 			g, err := r.parseAggregation(e, words)
