@@ -105,14 +105,14 @@ func (c *Conn) setIn(b []byte) {
 	c.queryLen.Store(int64(len(b)))
 }
 
-// maxExemptInput keeps ExemptInput within the memory that a server needs beyond its limit anyway.
-const maxExemptInput = 8 << 20
+// MaxExemptInput keeps ExemptInput within the memory that a server needs beyond its limit anyway.
+const MaxExemptInput = 8 << 20
 
 // ExemptInput stops counting the input buffer toward the store's limit until Feed has returned and the buffer is
 // replaced. It is for a request that overwrites as much as it brings: nothing should be evicted for that. Call it in Feed.
 func (c *Conn) ExemptInput() {
 	if c != nil && c.in != nil {
-		c.setInExempt(min(c.queryCap.Load(), maxExemptInput))
+		c.setInExempt(min(c.queryCap.Load(), MaxExemptInput))
 	}
 }
 

@@ -27,7 +27,8 @@ func (e *Engine) clientsLimit() int64 {
 // boundClients is called at the end of a Feed with the bytes that are pending: requests to come, or replies to send. Much of them, or many clients
 // with little each, are a reason to look. What they take is not there for data; nor is what others get that was published by a large request.
 func (c *client) boundClients(pending, taken int) {
-	if max(pending, taken) >= evictFrom {
+	// A request that is still arriving makes its own room when it runs, and an overwrite needs none.
+	if max(pending, taken) >= evictFrom && (taken >= evictFrom || pending != c.rest || c.e.store.Foreign() > engine.MaxExemptInput) {
 		c.e.store.Shrink()
 	}
 	limit := c.e.clientsLimit()

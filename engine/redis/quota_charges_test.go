@@ -240,4 +240,14 @@ func TestBufferOfAnOverwriteNeedsNoRoom(t *testing.T) {
 	w.expect("+OK\r\n", "set", "k", value)
 	w.expect("-"+command.ErrOOM.Error()+"\r\n", "set", "new", value[:900_000])
 	r.until("the buffers are released", func() bool { return r.store.Foreign() == before })
+
+	if err := r.store.SetPolicy("allkeys-lru"); err != nil {
+		t.Fatal(err)
+	}
+	for range 5 {
+		w.expect("+OK\r\n", "set", "k", value)
+	}
+	if n := r.store.Stats().Evicted; n != 0 {
+		t.Errorf("%d keys were evicted", n)
+	}
 }
