@@ -159,7 +159,7 @@ func (x *call) suspendForTier(rest []byte) {
 	}
 	x.suspended = true
 	x.s.suspend(suspension.Tier)
-	x.s.tier.Suspend(x.e.store, x.s.c.Await())
+	x.s.tier.Suspend(x.e.store, x.s.reserved.Resuming(x.s.c.Await()))
 }
 
 // maxLookahead is the number of keys that are checked for cold values beyond the current one.

@@ -220,6 +220,7 @@ func (b *blocked) fail(err error) {
 // end of a command, a transaction or a script, with all that is locked; locks may be added and, where they cannot be had without
 // waiting, exchanged, so that others get in between.
 func (c *client) serve() {
+	c.Working.Reserved.Yield()
 	for {
 		line, ok := c.Tx.NextLine()
 		if !ok {

@@ -120,6 +120,7 @@ func cmdLASTSAVE(c *client) error {
 
 // outside runs f without the store, in which it may take long, and be entered anew.
 func (c *client) outside(f func()) {
+	c.Working.Reserved.Yield()
 	if !c.entered || !c.Tx.Outside(f) {
 		f()
 	}

@@ -214,7 +214,7 @@ func (c *client) suspendForTier(rest []byte) {
 		}
 		rest = rest[n:]
 	}
-	c.tier.Suspend(c.e.store, c.conn.Await())
+	c.tier.Suspend(c.e.store, c.Working.Reserved.Resuming(c.conn.Await()))
 }
 
 // lookahead is the position in the requests after the current one.

@@ -50,6 +50,8 @@ func (c *client) reservation() *budget.Reservation {
 }
 
 // reserveAtomic reserves for a request that cannot be repeated. It does not wait for a script that is overdue.
+//
+// Others wait here with their locks. So from now on the request must call Yield before it waits for a shard or the store.
 func (c *client) reserveAtomic(total int64) {
 	c.reservation().GrowAtomic(total, func() bool {
 		c.Tx.HoldLong()

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cachesrv/cachesrv/core"
 )
@@ -124,4 +125,67 @@ func TestKilledWaiterLeavesTheQueue(t *testing.T) {
 	r.awaitReason(admin, "working-memory")
 	admin.expect(":1\r\n", "client", "kill", "type", "normal")
 	eventually(t, "nobody waits", func() bool { return r.e.shared.Working.Stats().Waiting == 0 })
+}
+
+// growAtomic reserves as a transaction does, and fails if another request keeps it waiting.
+func (r *rig) growAtomic() {
+	r.t.Helper()
+	other, end := r.e.shared.Working.New(), time.Now().Add(longestWait/4)
+	defer other.Release()
+	other.GrowAtomic(r.e.shared.Working.Size()+1, func() bool { return time.Now().After(end) })
+	if time.Now().After(end) {
+		r.t.Error("deadlock: the turn belongs to a request that waits for the waiter's locks")
+	}
+}
+
+// A transaction that has exceeded the budget serves a blocked client, whose other key a second such transaction holds.
+func TestServingDoesNotDeadlockWithWorkingMemory(t *testing.T) {
+	r := newRig(t, core.Options{})
+	address := r.listen()
+	user, mover := dial(t, address), dial(t, address)
+	user.expect(":1\r\n", "eval", fillCollections, "0")
+	tx := r.store.NewTx()
+	tx.Enter()
+	tx.Lock([]core.Key{r.store.Key([]byte("string")), r.store.Key([]byte("from"))})
+	to := "to"
+	for tx.Holds(r.store.Key([]byte(to))) {
+		to += "o"
+	}
+	tx.Abandon()
+	mover.send("blmove", "from", to, "left", "left", "0")
+	eventually(t, "the client blocks", func() bool { return r.e.blocked.Load() == 1 })
+	user.expect("+OK\r\n", "multi")
+	user.expect("+QUEUED\r\n", "get", "string")
+	user.expect("+QUEUED\r\n", "rpush", "from", "v")
+	defer r.exhaustBudget()()
+
+	tx.Enter()
+	tx.Lock1(r.store.Key([]byte(to)))
+	user.send("exec")
+	eventually(t, "the transaction exceeds the budget", r.e.shared.Working.Overdrawn)
+	r.growAtomic()
+	tx.Abandon()
+	mover.receive(bulk("v"), "blmove")
+}
+
+// A request that has left the store cannot enter it again before a transaction that waits for working memory has ended.
+func TestLeavingTheStoreEndsAtomicReservation(t *testing.T) {
+	r := newRig(t, core.Options{})
+	f := r.client()
+	f.attach(f.worker, r.e.counters(0))
+	f.Tx.Enter()
+	f.entered = true
+	defer f.finish()
+	f.reserveAtomic(r.e.shared.Working.Size() + 1)
+	f.outside(r.growAtomic)
+}
+
+func TestNegativeCountReservesNothing(t *testing.T) {
+	r := newRig(t, core.Options{})
+	f := r.client()
+	f.must("xgroup", "create", "stream", "g", "$", "mkstream")
+	f.want("*0\r\n", "xpending", "stream", "g", "-", "+", "-200000000000000000")
+	if peak := r.e.shared.Working.Stats().Peak; peak != 0 {
+		t.Errorf("%d bytes were reserved", peak)
+	}
 }

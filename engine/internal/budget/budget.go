@@ -118,7 +118,7 @@ func (b *Budget) unlockAndResume() {
 		b.dequeue(r)
 		b.set(r, r.wanted, !fits)
 		r.granted = true
-		r.unclaimed = time.AfterFunc(claimWithin, r.expire)
+		r.awaitClaim()
 	}
 	b.mu.Unlock()
 	for _, resume := range resumes {

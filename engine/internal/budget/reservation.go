@@ -104,6 +104,17 @@ func (r *Reservation) GrowAtomic(total int64, stop func() bool) {
 	}
 }
 
+// Yield lets other callers of GrowAtomic proceed, while r keeps its memory. Call it before waiting for a lock, which they
+// may hold. r may be nil.
+func (r *Reservation) Yield() {
+	if r == nil {
+		return
+	}
+	r.b.mu.Lock()
+	defer r.b.mu.Unlock()
+	r.b.yield(r)
+}
+
 // awaitYield waits without the mutex, for stopEvery at most.
 func (b *Budget) awaitYield(stop func() bool) (stopped bool) {
 	yielded := b.yielded
@@ -138,6 +149,22 @@ func (r *Reservation) Wait(resume func()) {
 	r.resume, r.since, r.queued = resume, time.Now(), b.queue.PushBack(r)
 }
 
+// Resuming wraps the function that resumes a request which keeps r while it waits for something else. As after Wait, the
+// memory is taken back unless the request uses it soon: its connection may not run again. r may be nil.
+func (r *Reservation) Resuming(resume func()) func() {
+	if r == nil {
+		return resume
+	}
+	return func() {
+		r.b.mu.Lock()
+		if r.held > 0 {
+			r.awaitClaim()
+		}
+		r.b.mu.Unlock()
+		resume()
+	}
+}
+
 // Shrink keeps total bytes at most. The request has ended, or needs no more than that.
 func (r *Reservation) Shrink(total int64) {
 	b := r.b
@@ -165,6 +192,11 @@ func (r *Reservation) clear() {
 	r.b.dequeue(r)
 	r.b.yield(r)
 	r.b.set(r, 0, false)
+}
+
+func (r *Reservation) awaitClaim() {
+	r.claim()
+	r.unclaimed = time.AfterFunc(claimWithin, r.expire)
 }
 
 func (r *Reservation) claim() {

@@ -102,7 +102,7 @@ func cmdXPENDING(c *command.Context) error {
 		}
 		p = who.Pending()
 	}
-	if err := c.ReserveReply(pendingBytes * min(a.count, int64(p.Len()))); err != nil {
+	if err := c.ReserveReply(pendingBytes * min(max(a.count, 0), int64(p.Len()))); err != nil {
 		return err
 	}
 	pendingRange(c, &p, &a)
