@@ -133,7 +133,7 @@ func (r *request) executeHere(g *aggregation, steps []aggregate.Step, forCursor 
 	}
 	if !forCursor {
 		f.leaveSortToIndex(steps) // which cannot go on after a timeout
-	} else if f.wanted = g.cursorCount + 1; r.Server.Shards != nil {
+	} else if f.wanted = g.cursorCount; r.Server.Shards != nil {
 		f.slots = r.Server.Shards.Served()
 	}
 	x.feed, x.pipeline = f, aggregate.New(x, f, steps, r.Server.MaxReply)

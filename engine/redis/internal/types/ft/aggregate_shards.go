@@ -123,7 +123,7 @@ type shardFeed struct {
 
 func (r *request) executeOnShards(g *aggregation) (*execution, error) {
 	x := &execution{request: r, g: g}
-	f := &shardFeed{x: x, wanted: g.cursorCount + 1}
+	f := &shardFeed{x: x, wanted: g.cursorCount}
 	parts, steps, err := f.gatherSplit()
 	split := !errors.Is(err, errCannotSplit)
 	if !split {

@@ -82,6 +82,11 @@ func TestCursorReturnsEachKeyOnceUnderWrites(t *testing.T) {
 	}
 }
 
+func TestCursorOutlastsAFullPage(t *testing.T) {
+	c := newPages(t, 2)
+	c.script("FT.CURSOR READ i " + c.page("FT.AGGREGATE i * WITHCURSOR COUNT 2", nil) + " => [[0] 0]")
+}
+
 func TestCursorsNeverEvict(t *testing.T) {
 	c := newPages(t, 5000)
 	c.Store.SetMaxMemory(c.Store.Memory().Used + 200_000)

@@ -197,7 +197,7 @@ func (r *request) nextPage(c *cursor) (t table, err error) {
 	if err != nil {
 		return t, err
 	}
-	rows, err := x.pipeline.Read(c.count + 1) // one more tells whether this page is the last
+	rows, err := x.pipeline.Read(c.count) // as in Redis, a full page is never known to be the last
 	short := errors.Is(err, errTimeout) && len(rows) < c.count
 	if c.stalls++; len(rows) > 0 || x.advanced {
 		c.stalls = 0
@@ -212,7 +212,9 @@ func (r *request) nextPage(c *cursor) (t table, err error) {
 		}
 	}
 	t = x.table(rows[:min(c.count, len(rows))])
-	t.outcome.TimedOut = t.outcome.TimedOut || short
+	if t.outcome.TimedOut = t.outcome.TimedOut || short; !first && len(rows) == 0 {
+		t.outcome.Total = 0
+	}
 	c.page = 0
 	for i := range t.rows {
 		c.page += t.rows[i].Bytes()
