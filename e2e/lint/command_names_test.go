@@ -28,6 +28,15 @@ var nameUsers = []string{
 	commandPath + "/placement.go completePlacement",       // the default for HELP
 	"engine/redis/command_names.go CommandNames",          // indexes the rows
 	"service/internal/gateway/redis_commands.go dispatch", // finds the gateway's own implementation
+	"engine/memcached/table.go newTable",                  // finds duplicates
+	"service/internal/gateway/memcache/session.go handle", // finds the gateway's row
+}
+
+// nameFields are the fields that hold a command's name.
+var nameFields = []string{
+	commandPath + ".Row.Name", commandPath + ".Row.Full", "engine/redis/internal/relay.Route.Name",
+	"engine/memcached.command.name", "engine/memcached.binaryOp.name", "engine/memcached.binaryOp.like",
+	"engine/memcached.Request.Name", "service/internal/gateway/memcache.request.Name", "service/internal/gateway/memcache.operation.Name",
 }
 
 func TestNoComparisonOfCommandNames(t *testing.T) {
@@ -86,7 +95,7 @@ func TestNameComparisonsAreFound(t *testing.T) {
 // seesRows reports whether a package can get hold of a row or a route.
 func seesRows(dir string) bool {
 	dir = filepath.ToSlash(dir)
-	return strings.HasPrefix(dir, "engine/redis") || strings.HasPrefix(dir, "service/internal/gateway")
+	return strings.HasPrefix(dir, "engine/redis") || dir == "engine/memcached" || strings.HasPrefix(dir, "service/internal/gateway")
 }
 
 // nameChecker type-checks the packages that see rows. It skips all others, which keeps it fast.
@@ -157,15 +166,14 @@ func (c nameChecker) decides(n ast.Node) bool {
 // isName reports whether e is the name of a row or a route.
 func (c nameChecker) isName(e ast.Expr) bool {
 	selector, ok := e.(*ast.SelectorExpr)
-	if !ok || selector.Sel.Name != "Name" && selector.Sel.Name != "Full" || c.info.Selections[selector] == nil {
+	if !ok || c.info.Selections[selector] == nil {
 		return false
 	}
 	owner := c.info.Selections[selector].Recv()
 	if pointer, ok := owner.(*types.Pointer); ok {
 		owner = pointer.Elem()
 	}
-	name := types.Unalias(owner).String()
-	return name == modulePath+commandPath+".Row" || name == modulePath+"engine/redis/internal/relay.Route"
+	return slices.Contains(nameFields, strings.TrimPrefix(types.Unalias(owner).String(), modulePath)+"."+selector.Sel.Name)
 }
 
 // isWord reports whether e is a constant other than the empty string.

@@ -124,7 +124,7 @@ func (x *call) watchedFrame() {
 	if len(f.ext) == 8 {
 		seconds = int64(binary.BigEndian.Uint32(f.ext[4:]))
 	}
-	x.watchedStore(f.key, storedFrame(x.cmd.name, f.refused), cmd, seconds, len(f.value))
+	x.watchedStore(f.key, storedFrame(x.cmd, f.refused), cmd, seconds, len(f.value))
 }
 
 // swallow begins to throw size bytes away behind the at that are taken now. They are counted, never kept.

@@ -65,7 +65,7 @@ func binSTAT(x *call) {
 		x.refuse(statusNotFound)
 		return
 	}
-	if row.name == "detail" && len(x.args) > 2 && string(x.args[2]) == "dump" {
+	if row.has(flagPrefixes) && len(x.args) > 2 && string(x.args[2]) == "dump" {
 		x.w.Scratch = x.e.prefixes.dump(x.w.Scratch[:0])
 		x.stat("detailed", string(x.w.Scratch))
 	} else if reply := row.run(x); reply == replyBadDetail {

@@ -37,6 +37,7 @@ const (
 	opBeforeAuth                    // allowed to clients that have not authenticated
 	opAuth                          // carries a secret: small
 	opList                          // carries a list of nodes: not long
+	opReturns                       // the response carries the item's value
 )
 
 func (o *binaryOp) has(f opFlag) bool { return o.flags&f != 0 }
@@ -72,7 +73,7 @@ const (
 // was never made are unknown, as in the original.
 func binaryOps() []binaryOp {
 	return []binaryOp{
-		{code: 0x00, name: "get", flags: opRead, run: binGET},
+		{code: 0x00, name: "get", flags: opRead | opReturns, run: binGET},
 		{code: 0x01, name: "set", ext: 8, flags: opWrite, like: "set", run: binSET},
 		{code: 0x02, name: "add", ext: 8, flags: opWrite, like: "add", run: binADD},
 		{code: 0x03, name: "replace", ext: 8, flags: opWrite, like: "replace", run: binREPLACE},
@@ -81,11 +82,11 @@ func binaryOps() []binaryOp {
 		{code: 0x06, name: "decrement", ext: 20, flags: opCount, like: "decr", run: binDECR},
 		{code: 0x07, name: "quit", run: binQUIT},
 		{code: 0x08, name: "flush", ext: 4, flags: opStore | opNoExt, run: binFLUSH},
-		{code: 0x09, name: "getq", quiet: true, flags: opRead, run: binGET},
+		{code: 0x09, name: "getq", quiet: true, flags: opRead | opReturns, run: binGET},
 		{code: 0x0a, name: "noop", run: binNOOP},
 		{code: 0x0b, name: "version", flags: opBeforeAuth, run: binVERSION},
-		{code: 0x0c, name: "getk", flags: opRead, run: binGETK},
-		{code: 0x0d, name: "getkq", quiet: true, flags: opRead, run: binGETK},
+		{code: 0x0c, name: "getk", flags: opRead | opReturns, run: binGETK},
+		{code: 0x0d, name: "getkq", quiet: true, flags: opRead | opReturns, run: binGETK},
 		{code: 0x0e, name: "append", flags: opWrite, like: "append", run: binAPPEND},
 		{code: 0x0f, name: "prepend", flags: opWrite, like: "prepend", run: binPREPEND},
 		{code: 0x10, name: "stat", flags: opAnyName | opStat, like: "stats", run: binSTAT},
@@ -101,13 +102,13 @@ func binaryOps() []binaryOp {
 		{code: 0x1a, name: "prependq", quiet: true, flags: opWrite, like: "prepend", run: binPREPEND},
 		{code: 0x1b, name: "verbosity", ext: 4, run: binVERBOSITY},
 		{code: 0x1c, name: "touch", ext: 4, flags: opRead, like: "touch", run: binTOUCH},
-		{code: 0x1d, name: "gat", ext: 4, flags: opRead, like: "touch", run: binGAT},
-		{code: 0x1e, name: "gatq", quiet: true, ext: 4, flags: opRead, like: "touch", run: binGAT},
+		{code: 0x1d, name: "gat", ext: 4, flags: opRead | opReturns, like: "touch", run: binGAT},
+		{code: 0x1e, name: "gatq", quiet: true, ext: 4, flags: opRead | opReturns, like: "touch", run: binGAT},
 		{code: 0x20, name: "sasl list", flags: opBeforeAuth, run: binSASLLIST},
 		{code: 0x21, name: "sasl auth", flags: opName | opValue | opBeforeAuth | opAuth, run: binSASLAUTH},
 		{code: 0x22, name: "sasl step", flags: opName | opValue | opBeforeAuth | opAuth, run: binSASLSTEP},
-		{code: 0x23, name: "gatk", ext: 4, flags: opRead, like: "touch", run: binGATK},
-		{code: 0x24, name: "gatkq", quiet: true, ext: 4, flags: opRead, like: "touch", run: binGATK},
+		{code: 0x23, name: "gatk", ext: 4, flags: opRead | opReturns, like: "touch", run: binGATK},
+		{code: 0x24, name: "gatkq", quiet: true, ext: 4, flags: opRead | opReturns, like: "touch", run: binGATK},
 		{code: 0x60, name: "config get", flags: opName, run: binCONFIGGET},
 		{code: 0x64, name: "config set", ext: 4, flags: opName | opValue | opList, run: binCONFIGSET},
 		{code: 0x66, name: "config delete", flags: opName, run: binCONFIGDELETE},

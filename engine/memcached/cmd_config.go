@@ -3,7 +3,7 @@
 package memcached
 
 var configCommands = []command{
-	{name: "config", min: 3, run: cmdNothing, subs: configSubs,
+	{name: "config", min: 3, flags: flagManaged, run: cmdNothing, subs: configSubs,
 		syntax: "config get|set|delete cluster …", about: "Manages the node list for ElastiCache-style Auto Discovery."},
 }
 

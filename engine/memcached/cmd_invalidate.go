@@ -16,11 +16,11 @@ import (
 )
 
 var invalidationCommands = []command{
-	{name: "tag", min: 3, key: 1, noreply: 3, run: cmdTAG, flags: flagGrows | flagTags,
+	{name: "tag", min: 3, key: 1, noreply: 3, run: cmdTAG, flags: flagGrows | flagTags | flagManaged,
 		syntax: "tag <key> <tag>+ [noreply]", about: "Adds tags to the item."},
-	{name: "invalidate", min: 2, noreply: 2, flags: flagData | flagAll, run: cmdINVALIDATE,
+	{name: "invalidate", min: 2, noreply: 2, flags: flagData | flagAll | flagManaged, run: cmdINVALIDATE,
 		syntax: "invalidate <tag>+ [noreply]", about: "Removes the items that have one of the tags, and returns their number."},
-	{name: "invalidate_prefix", min: 2, max: 3, noreply: 2, flags: flagData | flagAll, run: cmdINVALIDATEPREFIX,
+	{name: "invalidate_prefix", min: 2, max: 3, noreply: 2, flags: flagData | flagAll | flagManaged, run: cmdINVALIDATEPREFIX,
 		syntax: "invalidate_prefix <prefix> [noreply]", about: "Removes the items whose keys have the prefix, in the background."},
 }
 

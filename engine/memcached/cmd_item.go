@@ -5,13 +5,13 @@ package memcached
 import "github.com/cachesrv/cachesrv/core"
 
 var itemCommands = []command{
-	{name: "delete", min: 2, max: 4, key: 1, noreply: 2, usage: deleteUsage, run: cmdDELETE,
+	{name: "delete", min: 2, max: 4, key: 1, noreply: 2, flags: flagHeaders | flagManaged, usage: deleteUsage, run: cmdDELETE,
 		syntax: "delete <key> [0] [noreply]", about: "Removes the item."},
-	{name: "touch", min: 3, max: 4, key: 1, noreply: 1, flags: flagGrows, args: touchArgs, run: cmdTOUCH,
+	{name: "touch", min: 3, max: 4, key: 1, noreply: 1, flags: flagGrows | flagHeaders | flagManaged, args: touchArgs, run: cmdTOUCH,
 		syntax: "touch <key> <expiry> [noreply]", about: "Sets a new expiry."},
-	{name: "incr", min: 3, max: 4, key: 1, noreply: 1, flags: flagGrows, args: deltaArgs, run: cmdINCR,
+	{name: "incr", min: 3, max: 4, key: 1, noreply: 1, flags: flagGrows | flagManaged, args: deltaArgs, run: cmdINCR,
 		syntax: "incr <key> <delta> [noreply]", about: "Adds to a decimal number, modulo 2^64."},
-	{name: "decr", min: 3, max: 4, key: 1, noreply: 1, flags: flagGrows, args: deltaArgs, run: cmdDECR,
+	{name: "decr", min: 3, max: 4, key: 1, noreply: 1, flags: flagGrows | flagManaged, args: deltaArgs, run: cmdDECR,
 		syntax: "decr <key> <delta> [noreply]", about: "Subtracts from a decimal number, not below 0."},
 }
 

@@ -5,12 +5,12 @@ package memcached
 import "github.com/cachesrv/cachesrv/core"
 
 var metaGetCommands = []command{
-	{name: "mg", min: 2, key: 1, flags: flagRead, meta: &metaRow{noKey: replyError, tooMany: replyManyFlags}, run: cmdMG,
+	{name: "mg", min: 2, key: 1, flags: flagRead | flagManaged, meta: &metaRow{noKey: replyError, tooMany: replyManyFlags, access: accessOfMG}, run: cmdMG,
 		syntax: "mg <key> [b c f h k l O<opaque> q s t u v] [C<version> E<version> N<expiry> R<seconds> T<expiry>]",
 		about:  "Returns the fields that the flags request. C omits the value if its CAS value matches, N creates a missing item, R and stale items select one client to recache it, T sets the TTL."},
-	{name: "me", min: 2, key: 1, flags: flagRead, meta: &metaRow{noKey: replyBadFormat, bare: true}, run: cmdME,
+	{name: "me", min: 2, key: 1, flags: flagRead | flagHeaders | flagManaged, meta: &metaRow{noKey: replyBadFormat, bare: true}, run: cmdME,
 		syntax: "me <key> [b]", about: "Returns the item's metadata."},
-	{name: "mn", min: 1, meta: &metaRow{}, run: cmdMN, syntax: "mn", about: "Returns MN, which marks the end of a pipeline."},
+	{name: "mn", min: 1, flags: flagManaged, meta: &metaRow{}, run: cmdMN, syntax: "mn", about: "Returns MN, which marks the end of a pipeline."},
 }
 
 // view is an item as mg shows it: as it is, or as it is about to be.

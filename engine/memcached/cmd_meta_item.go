@@ -5,10 +5,10 @@ package memcached
 import "github.com/cachesrv/cachesrv/core"
 
 var metaItemCommands = []command{
-	{name: "md", min: 2, key: 1, meta: &metaRow{noKey: replyError, tooMany: replyManyOptions, badFlags: replyVague}, run: cmdMD,
+	{name: "md", min: 2, key: 1, flags: flagManaged, meta: &metaRow{noKey: replyError, tooMany: replyManyOptions, badFlags: replyVague, access: accessOfMD}, run: cmdMD,
 		syntax: "md <key> [b C<version> E<version> I k O<opaque> q T<expiry> x]",
 		about:  "Removes the item. I marks it stale instead, T then sets its expiry; x empties it instead."},
-	{name: "ma", min: 2, key: 1, flags: flagGrows, meta: &metaRow{noKey: replyError, tooMany: replyManyOptions, badFlags: replyVague, modes: "I+D-", badMode: replyBadMA}, run: cmdMA,
+	{name: "ma", min: 2, key: 1, flags: flagGrows | flagManaged, meta: &metaRow{noKey: replyError, tooMany: replyManyOptions, badFlags: replyVague, modes: "I+D-", badMode: replyBadMA}, run: cmdMA,
 		syntax: "ma <key> [b c C<version> D<delta> E<version> J<initial> k M<mode> N<expiry> O<opaque> q t T<expiry> v]",
 		about:  "Increments a decimal number, or decrements it with MD; N creates a missing item."},
 }

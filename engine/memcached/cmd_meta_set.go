@@ -5,8 +5,8 @@ package memcached
 import "github.com/cachesrv/cachesrv/core"
 
 var metaSetCommands = []command{
-	{name: "ms", min: 3, key: 1, flags: flagBody | flagDeny | flagReplace, run: cmdMS,
-		meta:   &metaRow{noKey: replyError, tooMany: replyManyOptions, modes: "EAPRS", badMode: replyBadMS},
+	{name: "ms", min: 3, key: 1, flags: flagBody | flagDeny | flagReplace | flagManaged, run: cmdMS,
+		meta:   &metaRow{noKey: replyError, tooMany: replyManyOptions, modes: "EAPRS", badMode: replyBadMS, access: accessOfMS},
 		syntax: "ms <key> <bytes> [b c C<version> E<version> F<flags> I k M<mode> N<expiry> O<opaque> q s T<expiry>]",
 		about:  "Stores the value. M selects the mode: E add, A append, P prepend, R replace, S set. With N, A and P create a missing item. C compares the CAS value; with I, an older CAS value stores the item as stale."},
 }

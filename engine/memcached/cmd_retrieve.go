@@ -10,11 +10,11 @@ import (
 )
 
 var retrievalCommands = []command{
-	{name: "get", min: 2, key: 1, flags: flagKeys, syntax: "get <key>*", about: "Returns the values of the keys that exist."},
-	{name: "gets", min: 2, key: 1, flags: flagKeys | flagCAS | flagGrows, syntax: "gets <key>*", about: "Like get, but also returns the CAS value."},
-	{name: "gat", min: 2, key: 2, flags: flagKeys | flagTouch | flagGrows, syntax: "gat <expiry> <key>*", about: "Like get, but also sets a new expiry."},
-	{name: "gats", min: 2, key: 2, flags: flagKeys | flagTouch | flagCAS | flagGrows, syntax: "gats <expiry> <key>*", about: "Like gets, but also sets a new expiry."},
-	{name: "bget", min: 2, key: 1, flags: flagKeys, syntax: "bget <key>*", about: "Old name of get."},
+	{name: "get", min: 2, key: 1, flags: flagKeys | flagManaged, syntax: "get <key>*", about: "Returns the values of the keys that exist."},
+	{name: "gets", min: 2, key: 1, flags: flagKeys | flagCAS | flagGrows | flagManaged, syntax: "gets <key>*", about: "Like get, but also returns the CAS value."},
+	{name: "gat", min: 2, key: 2, flags: flagKeys | flagTouch | flagGrows | flagManaged, syntax: "gat <expiry> <key>*", about: "Like get, but also sets a new expiry."},
+	{name: "gats", min: 2, key: 2, flags: flagKeys | flagTouch | flagCAS | flagGrows | flagManaged, syntax: "gats <expiry> <key>*", about: "Like gets, but also sets a new expiry."},
+	{name: "bget", min: 2, key: 1, flags: flagKeys | flagManaged, syntax: "bget <key>*", about: "Old name of get."},
 }
 
 // retrieval is a retrieval command whose keys are being read.

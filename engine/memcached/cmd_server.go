@@ -8,12 +8,12 @@ import (
 )
 
 var serverCommands = []command{
-	{name: "version", min: 1, run: cmdVERSION, syntax: "version", about: "Returns the memcached version that this server is compatible with."},
-	{name: "verbosity", min: 2, max: 3, noreply: 1, args: verbosityArgs, run: cmdVERBOSITY,
+	{name: "version", min: 1, flags: flagManaged, run: cmdVERSION, syntax: "version", about: "Returns the memcached version that this server is compatible with."},
+	{name: "verbosity", min: 2, max: 3, noreply: 1, flags: flagManaged, args: verbosityArgs, parse: verbosityArgs, run: cmdVERBOSITY,
 		syntax: "verbosity <level> [noreply]", about: "Sets the log verbosity: 0, 1, or 2 to log every request."},
-	{name: "quit", min: 1, run: cmdQUIT, syntax: "quit", about: "Closes the connection."},
+	{name: "quit", min: 1, flags: flagManaged, run: cmdQUIT, syntax: "quit", about: "Closes the connection."},
 	{name: "shutdown", min: 1, flags: flagStream, run: cmdSHUTDOWN, syntax: "shutdown [graceful]", about: "Stops the server, if it was started with -A."},
-	{name: "flush_all", min: 1, max: 3, noreply: 1, flags: flagData | flagAll, run: cmdFLUSHALL,
+	{name: "flush_all", min: 1, max: 3, noreply: 1, flags: flagData | flagAll | flagManaged, parse: flushArgs, run: cmdFLUSHALL,
 		syntax: "flush_all [<delay>] [noreply]", about: "Removes every item, now or after a delay in seconds."},
 	{name: "cache_memlimit", min: 2, max: 3, noreply: 1, run: cmdMEMLIMIT,
 		syntax: "cache_memlimit <megabytes> [noreply]", about: "Sets the memory limit."},

@@ -3,7 +3,7 @@
 package memcached
 
 var statsCommands = []command{
-	{name: "stats", min: 1, run: cmdSTATS, subs: statsReports, syntax: "stats [<report>]", about: "Returns server statistics, or one of the reports below."},
+	{name: "stats", min: 1, flags: flagManaged, run: cmdSTATS, subs: statsReports, syntax: "stats [<report>]", about: "Returns server statistics, or one of the reports below."},
 }
 
 var statsReports = []command{
@@ -15,7 +15,7 @@ var statsReports = []command{
 	{name: "sizes_disable", min: 2, run: cmdSizesDisable, syntax: "stats sizes_disable", about: "Disables stats sizes."},
 	{name: "conns", min: 2, run: cmdStatsConns, syntax: "stats conns", about: "Connections."},
 	{name: "reset", min: 2, run: cmdStatsReset, syntax: "stats reset", about: "Resets the counters."},
-	{name: "detail", min: 2, run: cmdStatsDetail, syntax: "stats detail on|off|dump", about: "Statistics by key prefix, up to the delimiter."},
+	{name: "detail", min: 2, flags: flagPrefixes, run: cmdStatsDetail, syntax: "stats detail on|off|dump", about: "Statistics by key prefix, up to the delimiter."},
 	{name: "cachedump", min: 2, flags: flagData | flagText, run: cmdCachedump, syntax: "stats cachedump <class> <limit>", about: "Keys of a size class, at most 2 MB of them."},
 	{name: "top", min: 2, flags: flagData | flagText, run: cmdStatsTop, syntax: "stats top [prefixes|bigkeys|hotkeys] [<count>]", about: "Memory by key prefix, the largest keys and the hottest keys; 10 lines each."},
 	{name: "advise", min: 2, flags: flagText, run: cmdStatsAdvise, syntax: "stats advise", about: "Estimated hit rate with half and double the memory, and with other policies."},

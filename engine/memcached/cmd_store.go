@@ -11,17 +11,17 @@ import (
 const storage = flagBody | flagGrows | flagDeny
 
 var storageCommands = []command{
-	{name: "set", min: 5, max: 6, key: 1, noreply: 1, flags: storage | flagReplace, args: storageArgs, run: cmdSET,
+	{name: "set", min: 5, max: 6, key: 1, noreply: 1, flags: storage | flagReplace | flagHeaders | flagManaged, args: storageArgs, run: cmdSET,
 		syntax: "set <key> <flags> <expiry> <bytes> [noreply]", about: "Stores the value."},
-	{name: "add", min: 5, max: 6, key: 1, noreply: 1, flags: storage, args: storageArgs, run: cmdADD,
+	{name: "add", min: 5, max: 6, key: 1, noreply: 1, flags: storage | flagHeaders | flagIfAbsent | flagManaged, args: storageArgs, run: cmdADD,
 		syntax: "add <key> <flags> <expiry> <bytes> [noreply]", about: "Stores the value if the key does not exist."},
-	{name: "replace", min: 5, max: 6, key: 1, noreply: 1, flags: storage, args: storageArgs, run: cmdREPLACE,
+	{name: "replace", min: 5, max: 6, key: 1, noreply: 1, flags: storage | flagHeaders | flagIfPresent | flagManaged, args: storageArgs, run: cmdREPLACE,
 		syntax: "replace <key> <flags> <expiry> <bytes> [noreply]", about: "Stores the value if the key exists."},
-	{name: "append", min: 5, max: 6, key: 1, noreply: 1, flags: storage | flagExtends, args: storageArgs, run: cmdAPPEND,
+	{name: "append", min: 5, max: 6, key: 1, noreply: 1, flags: storage | flagExtends | flagManaged, args: storageArgs, run: cmdAPPEND,
 		syntax: "append <key> <flags> <expiry> <bytes> [noreply]", about: "Appends bytes to an existing value; flags and expiry are ignored."},
-	{name: "prepend", min: 5, max: 6, key: 1, noreply: 1, flags: storage | flagExtends, args: storageArgs, run: cmdPREPEND,
+	{name: "prepend", min: 5, max: 6, key: 1, noreply: 1, flags: storage | flagExtends | flagManaged, args: storageArgs, run: cmdPREPEND,
 		syntax: "prepend <key> <flags> <expiry> <bytes> [noreply]", about: "Prepends bytes to an existing value; flags and expiry are ignored."},
-	{name: "cas", min: 6, max: 7, key: 1, noreply: 1, flags: storage | flagCAS, args: storageArgs, run: cmdCAS,
+	{name: "cas", min: 6, max: 7, key: 1, noreply: 1, flags: storage | flagCAS | flagHeaders | flagManaged, args: storageArgs, run: cmdCAS,
 		syntax: "cas <key> <flags> <expiry> <bytes> <version> [noreply]", about: "Stores the value if it has not changed since gets returned the CAS value."},
 }
 

@@ -10,14 +10,14 @@ import (
 )
 
 var tuningCommands = []command{
-	{name: "slabs", min: 1, flags: flagData, run: cmdNothing, subs: slabsCommands,
+	{name: "slabs", min: 1, flags: flagData | flagManaged, run: cmdNothing, subs: slabsCommands,
 		syntax: "slabs reassign|automove …", about: "Controls memory compaction."},
-	{name: "lru", min: 2, noreply: 1, run: cmdNothing, subs: lruCommands,
+	{name: "lru", min: 2, noreply: 1, flags: flagManaged, run: cmdNothing, subs: lruCommands,
 		syntax: "lru mode|tune|temp_ttl … [noreply]", about: "Controls eviction."},
-	{name: "lru_crawler", min: 1, run: cmdNothing, subs: crawlerCommands,
+	{name: "lru_crawler", min: 1, flags: flagManaged, run: cmdNothing, subs: crawlerCommands,
 		syntax: "lru_crawler enable|disable|sleep|tocrawl|crawl|metadump|mgdump …", about: "Items are removed when they expire, without a crawler; metadump and mgdump list the keys."},
-	{name: "watch", min: 1, noreply: 1, flags: flagStream, run: cmdWATCH, syntax: "watch [fetchers mutations evictions deletions connevents sysevents rawcmds]", about: "Streams events, one per line: reads (fetchers, the default), writes (mutations), evictions, deletions by delete and md, connections (connevents). The connection then answers no other commands."},
-	{name: "extstore", min: 2, noreply: 1, run: cmdNothing, subs: nil, syntax: "extstore …", about: "Refused: the disk tier has no runtime settings."},
+	{name: "watch", min: 1, noreply: 1, flags: flagStream | flagManaged, run: cmdWATCH, syntax: "watch [fetchers mutations evictions deletions connevents sysevents rawcmds]", about: "Streams events, one per line: reads (fetchers, the default), writes (mutations), evictions, deletions by delete and md, connections (connevents). The connection then answers no other commands."},
+	{name: "extstore", min: 2, noreply: 1, flags: flagManaged, run: cmdNothing, subs: nil, syntax: "extstore …", about: "Refused: the disk tier has no runtime settings."},
 }
 
 var slabsCommands = []command{

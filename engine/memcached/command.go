@@ -16,6 +16,10 @@ type command struct {
 	// after it; neither has anything locked.
 	usage, args func(x *call) string
 
+	// parse lets a Parser, which has no engine, decode the arguments of a command without a key. It returns the error
+	// reply. Without it they are left as words.
+	parse func(x *call) string
+
 	// run does the work with the shard of the key locked and returns the reply; "" when it wrote its own.
 	// Retrieval rows have none.
 	run func(x *call) string
@@ -24,23 +28,28 @@ type command struct {
 }
 
 // rowFlag is a property of a command.
-type rowFlag uint16
+type rowFlag uint32
 
 const (
-	flagData    rowFlag = 1 << iota // needs the store although it has no key
-	flagKeys                        // retrieval: keys to the end of the line, each locked by itself
-	flagBody                        // a body of args[4] bytes (meta: of the word behind the key) and \r\n follows the line
-	flagGrows                       // may add memory: room is made before the lock
-	flagDeny                        // refused when no room can be made
-	flagReplace                     // the old value must not survive a refusal
-	flagCAS                         // retrieval: replies carry the version. Storage: args[5] is the version
-	flagTouch                       // retrieval: args[1] is a new expiry
-	flagStream                      // needs a connection: refused over UDP
-	flagAll                         // changes all items
-	flagText                        // a report that the binary protocol does not have
-	flagRead                        // looks at the item of its key, as retrieval does
-	flagExtends                     // its body is added to the old value instead of replacing it
-	flagTags                        // stores its operands as tags
+	flagData      rowFlag = 1 << iota // needs the store although it has no key
+	flagKeys                          // retrieval: keys to the end of the line, each locked by itself
+	flagBody                          // a body of args[4] bytes (meta: of the word behind the key) and \r\n follows the line
+	flagGrows                         // may add memory: room is made before the lock
+	flagDeny                          // refused when no room can be made
+	flagReplace                       // the old value must not survive a refusal
+	flagCAS                           // retrieval: replies carry the version. Storage: args[5] is the version
+	flagTouch                         // retrieval: args[1] is a new expiry
+	flagStream                        // needs a connection: refused over UDP
+	flagAll                           // changes all items
+	flagText                          // a report that the binary protocol does not have
+	flagRead                          // looks at the item of its key, as retrieval does
+	flagExtends                       // its body is added to the old value instead of replacing it
+	flagTags                          // stores its operands as tags
+	flagHeaders                       // does not need the old value, so a cold one stays on disk
+	flagIfAbsent                      // stores only if the key does not exist
+	flagIfPresent                     // stores only if it does
+	flagPrefixes                      // a report whose argument "dump" asks for the statistics by prefix
+	flagManaged                       // clients of a managed cache may send it, with all subcommands
 )
 
 func (c *command) has(f rowFlag) bool { return c.flags&f != 0 }

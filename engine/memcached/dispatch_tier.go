@@ -91,41 +91,39 @@ func (x *call) runTiered(name, rest []byte, run func() string) (reply string, wa
 	return reply, wait
 }
 
-// access tells how the current text or meta command gets a cold value. Any command that is not listed promotes it.
+// access tells how the current text or meta command gets a cold value. Unless its row says otherwise, it promotes it.
 func (x *call) access() core.ValueAccess {
-	headers := false
-	switch m := &x.meta; x.cmd.name {
-	case "mg":
-		if m.has('v') {
-			return core.Borrowed
-		}
-		headers = true
-	case "set", "add", "replace", "cas", "delete", "touch", "me":
-		headers = true
-	case "ms":
-		headers = m.mode != 'A' && m.mode != 'P'
-	case "md":
-		headers = !m.has('I') && !m.has('x')
+	if row := x.cmd.meta; row != nil && row.access != nil {
+		return row.access(&x.meta)
 	}
-	if headers {
+	return headersIf(x.cmd.has(flagHeaders))
+}
+
+// access is call.access for an opcode with a key.
+func (o *binaryOp) access() core.ValueAccess {
+	if o.has(opReturns) {
+		return core.Borrowed
+	}
+	return headersIf(o.as.has(flagHeaders))
+}
+
+func headersIf(suffice bool) core.ValueAccess {
+	if suffice {
 		return core.Headers
 	}
 	return core.Resident
 }
 
-// access is call.access for an opcode with a key.
-func (o *binaryOp) access() core.ValueAccess {
-	switch o.like {
-	case "set", "add", "replace", "delete":
-		return core.Headers
-	case "", "touch": // the forms of get and gat
-		if o.name == "touch" {
-			return core.Headers
-		}
+func accessOfMG(m *meta) core.ValueAccess {
+	if m.has('v') {
 		return core.Borrowed
 	}
-	return core.Resident
+	return core.Headers
 }
+
+func accessOfMS(m *meta) core.ValueAccess { return headersIf(m.mode != 'A' && m.mode != 'P') }
+
+func accessOfMD(m *meta) core.ValueAccess { return headersIf(!m.has('I') && !m.has('x')) }
 
 // runKeyedTiered is runKeyed, and reports whether the request has to be retried.
 func (x *call) runKeyedTiered(rest []byte) (wait bool) {
@@ -198,7 +196,7 @@ func (x *call) prefetchLines(in []byte, n int) {
 				_, pos = nextWord(line, pos)
 			}
 			n = x.prefetchKeys(line, pos, n)
-		case cmd.name == "mg":
+		case cmd.meta != nil && cmd.has(flagRead) && !cmd.has(flagHeaders):
 			if _, end := nextKey(line, pos); bytes.Contains(line[end:], []byte(" v")) {
 				x.prefetchKeys(line[:end], pos, n)
 			}

@@ -22,6 +22,8 @@ type metaRow struct {
 	modes    string // letters of M that are known; "" when it is not looked at
 	badMode  string // another letter
 	bare     bool   // no flag but a first one that is "b" alone
+
+	access func(m *meta) core.ValueAccess // to a cold value, where it depends on the flags
 }
 
 // meta is what a meta line said. It belongs to the call and is filled anew for every line; key and flags alias the read

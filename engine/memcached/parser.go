@@ -204,10 +204,8 @@ func (p *Parser) classic(line []byte, r *Request) {
 		r.Key, r.Error = x.args[cmd.key], x.prepare()
 	case cmd.has(flagBody): // its checks need an engine
 		x.size = announced(x.args[4])
-	case r.Name == "verbosity":
-		r.Error = x.prepare()
-	case r.Name == "flush_all":
-		r.Error = flushArgs(x)
+	case cmd.parse != nil:
+		r.Error = cmd.parse(x)
 	default:
 		r.Words = slices.Clone(x.args[first:])
 	}

@@ -20,7 +20,7 @@ type rules struct {
 	detail     bool // stats detail is on from the start
 	delimiter  byte // of prefixes
 	trackSizes bool // -o track_sizes
-	managed    bool // clients may send only managedCommands
+	managed    bool // clients may send only commands with flagManaged
 }
 
 func newRules(s *config.Settings) rules {

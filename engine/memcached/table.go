@@ -22,8 +22,6 @@ type table struct {
 	mul  uint32
 	rows [tableSize]*command
 	list []*command // in the order of the families
-
-	restricted [tableSize]bool // by slot: a managed node refuses the command
 }
 
 // newTable builds the table and panics on rows that cannot work: a programming error.
@@ -46,7 +44,6 @@ func newTable(families [][]command) *table {
 			panic("memcached: no multiplier keeps the command names apart")
 		}
 	}
-	t.restrict()
 	return t
 }
 

@@ -84,17 +84,17 @@ func (x *call) stored(reply string, mark int) string {
 }
 
 // storedFrame is stored for the status of a binary answer.
-func storedFrame(cmd string, st status) string {
+func storedFrame(cmd *command, st status) string {
 	switch st {
 	case statusOK:
 		return "stored"
 	case statusExists:
-		if cmd == "add" {
+		if cmd.has(flagIfAbsent) {
 			return "not_stored"
 		}
 		return "exists"
 	case statusNotFound:
-		if cmd == "replace" {
+		if cmd.has(flagIfPresent) {
 			return "not_stored"
 		}
 		return "not_found"

@@ -124,10 +124,10 @@ func (s *session) handle(r *request) error {
 		s.run()
 	case r.Error != "":
 		s.reply(r, r.Error)
-	case r.Name == "quit":
-		return io.EOF
 	case r.command == nil:
 		s.reply(r, "CLIENT_ERROR "+r.Name+" is not supported by a serverless cache")
+	case r.command.quits:
+		return io.EOF
 	case r.command.local || s.admit(r):
 		r.command.start(s, r)
 	}
@@ -136,7 +136,7 @@ func (s *session) handle(r *request) error {
 
 // overwrites reports whether the request is a set. If that fails for its size or for lack of memory, memcached deletes
 // the old value, which the client believes to be replaced.
-func (r *request) overwrites() bool { return r.Name == "set" || r.Name == "ms" }
+func (r *request) overwrites() bool { return r.command != nil && r.command.overwrites }
 
 // admit applies the ECPU limit and a delayed flush that is due. If it returns false, the request has its error.
 func (s *session) admit(r *request) bool {

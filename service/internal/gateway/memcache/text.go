@@ -6,7 +6,6 @@ package memcache
 
 import (
 	"strconv"
-	"strings"
 )
 
 const replyNotANumber = "CLIENT_ERROR cannot increment or decrement non-numeric value"
@@ -35,8 +34,8 @@ func startGet(s *session, r *request) {
 	s.reply(r, "END")
 }
 
-func (r *request) touches() bool  { return strings.HasPrefix(r.Name, "gat") }
-func (r *request) wantsCAS() bool { return strings.HasSuffix(r.Name, "s") }
+func (r *request) touches() bool  { return r.command.touches }
+func (r *request) wantsCAS() bool { return r.command.cas }
 
 func finishGet(s *session, o operation, r result) {
 	if s.stats.countRead(o.touches(), r.status != missing); r.status == missing {
@@ -93,7 +92,7 @@ func (r *request) extends() bool { return r.Mode == modeAppend || r.Mode == mode
 
 // swaps reports whether the request replaces an item if that has a CAS value.
 func (r *request) swaps() bool {
-	return r.Name == "cas" || r.Has('C') && r.Mode != modeAdd && !r.extends()
+	return r.command.cas || r.Has('C') && r.Mode != modeAdd && !r.extends()
 }
 
 func (s *session) store(r *request) {
@@ -190,7 +189,7 @@ func finishTouch(s *session, _ operation, r result) {
 	s.writeFound(r, "TOUCHED")
 }
 
-func (r *request) decrements() bool { return r.Name == "decr" || r.Mode == 'D' || r.Mode == '-' }
+func (r *request) decrements() bool { return r.command.decrements || r.Mode == 'D' || r.Mode == '-' }
 
 // incr|decr <key> <delta>, ma <key> <flag>*
 func startCount(s *session, r *request) {
