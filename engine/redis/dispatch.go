@@ -325,6 +325,7 @@ func (c *client) alone(f func()) (err error) {
 			return
 		}
 		f()
+		c.Working.Reserved.Yield() // entering the store again may have to wait for another exclusive request
 	})
 	return err
 }

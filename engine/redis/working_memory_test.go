@@ -178,6 +178,11 @@ func TestLeavingTheStoreEndsAtomicReservation(t *testing.T) {
 	defer f.finish()
 	f.reserveAtomic(r.e.shared.Working.Size() + 1)
 	f.outside(r.growAtomic)
+
+	if err := f.alone(func() { f.reserveAtomic(r.e.shared.Working.Size() + 1) }); err != nil {
+		t.Fatal(err)
+	}
+	r.growAtomic()
 }
 
 func TestNegativeCountReservesNothing(t *testing.T) {
