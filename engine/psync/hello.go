@@ -161,7 +161,7 @@ func (c *Conn) introduce(h *Hello) error {
 	if h.Address != "" {
 		sent = append(sent, []string{"REPLCONF", "ip-address", h.Address})
 	}
-	words := []string{"REPLCONF", "capa", "eof", "capa", "psync2", "capa", "rdb12", "capa", "module-types"}
+	words := []string{"REPLCONF", "capa", "eof", "capa", "psync2", "capa", "rdb12", "capa", "module-types", "capa", "suggestions"}
 	if h.Restore {
 		words = append(words, "capa", "restore")
 	}

@@ -78,13 +78,13 @@ func TestGreet(t *testing.T) {
 		"a new replica": {
 			hello:   Hello{Port: 7},
 			answers: []string{"+PONG\r\n", "+OK\r\n", "+OK\r\n", "+OK\r\n", "\n\n+FULLRESYNC " + idA + " 12\r\n"},
-			asked:   []string{"PING", "REPLCONF listening-port 7", "REPLCONF capa eof capa psync2 capa rdb12 capa module-types", "REPLCONF version " + ValkeyVersion, "PSYNC ? -1"},
+			asked:   []string{"PING", "REPLCONF listening-port 7", "REPLCONF capa eof capa psync2 capa rdb12 capa module-types capa suggestions", "REPLCONF version " + ValkeyVersion, "PSYNC ? -1"},
 			want:    Answer{Full: true, ID: idA, Offset: 12},
 		},
 		"one that comes back, with a password": {
 			hello:   Hello{Port: 7, User: "u", Password: "p w", Address: "::1", ID: idA, Offset: 41},
 			answers: []string{"-NOAUTH Authentication required.\r\n", "+OK\r\n", "-ERR Unrecognized REPLCONF option\r\n", "+OK\r\n", "+OK\r\n", "+OK\r\n", "+CONTINUE " + idB + "\r\n"},
-			asked:   []string{"PING", "AUTH u p w", "REPLCONF listening-port 7", "REPLCONF ip-address ::1", "REPLCONF capa eof capa psync2 capa rdb12 capa module-types", "REPLCONF version " + ValkeyVersion, "PSYNC " + idA + " 42"},
+			asked:   []string{"PING", "AUTH u p w", "REPLCONF listening-port 7", "REPLCONF ip-address ::1", "REPLCONF capa eof capa psync2 capa rdb12 capa module-types capa suggestions", "REPLCONF version " + ValkeyVersion, "PSYNC " + idA + " 42"},
 			want:    Answer{ID: idB, Offset: 41},
 		},
 		"an old primary goes on without a word of its id": {
@@ -95,7 +95,7 @@ func TestGreet(t *testing.T) {
 		"one whose data has gone another way": {
 			hello:   Hello{ID: idA, Offset: 141, Ask: true, Failover: true},
 			answers: []string{"+PONG\r\n", "$" + strconv.Itoa(len(info)) + "\r\n" + info + "\r\n", "+OK\r\n", "+OK\r\n", "+OK\r\n", "+FULLRESYNC " + idB + " 900\r\n"},
-			asked:   []string{"PING", "INFO replication", "REPLCONF listening-port 0", "REPLCONF capa eof capa psync2 capa rdb12 capa module-types", "REPLCONF version " + ValkeyVersion, "PSYNC " + idA + " 142 FAILOVER"},
+			asked:   []string{"PING", "INFO replication", "REPLCONF listening-port 0", "REPLCONF capa eof capa psync2 capa rdb12 capa module-types capa suggestions", "REPLCONF version " + ValkeyVersion, "PSYNC " + idA + " 142 FAILOVER"},
 			want:    Answer{Full: true, ID: idB, Offset: 900, Forked: 100, Known: true, askedID: idB},
 		},
 		"INFO is forbidden": {

@@ -29,6 +29,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/sets"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/streams"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/strs"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/types/suggestions"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/tdigest"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/timeseries"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/topk"
@@ -63,6 +64,7 @@ func families() []command.Family {
 		tags.Family(),
 		keyevents.Family(),
 		ft.Family(),
+		suggestions.Family(),
 	}
 }
 

@@ -69,6 +69,8 @@ func digestPayload(payload []byte, soon int64) (sum [4]uint64, err error) {
 		}
 		if f := decoder.Fields(); f.Module == vectorSetType {
 			err = d.vectorSet(f)
+		} else if f.Module == suggestionsType {
+			err = d.suggestions(f)
 		} else {
 			err = d.moduleFields(f)
 		}

@@ -29,8 +29,10 @@ const (
 	FeatureRedisBloom
 	FeatureValkeyBloom
 	FeatureSketches // Redis has them in the same module as Bloom filters; Valkey has none
+	FeatureSuggestions
+	FeatureWordLists // synonyms and spelling dictionaries; Redis and Valkey need it only in a transaction
 
-	AllFeatures = FeatureSketches<<1 - 1
+	AllFeatures = FeatureWordLists<<1 - 1
 )
 
 // ModuleFeature returns the feature of a command that has no row, such as a newer one from a Redis primary: that of the

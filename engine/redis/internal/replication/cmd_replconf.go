@@ -17,11 +17,12 @@ type Handshake struct {
 	Port    int    // its listening port
 	address string // its announced address; "" for that of the connection
 
-	eofMark bool // accepts a snapshot of unknown length, delimited by an EOF mark
-	psync2  bool // accepts a replication ID in +CONTINUE
-	timed   bool // supports hash field expiration
-	valkey  bool // supports it in the format of Valkey 9
-	modules bool // has JSON and the probabilistic types built in, unlike earlier releases of cachesrv
+	eofMark  bool // accepts a snapshot of unknown length, delimited by an EOF mark
+	psync2   bool // accepts a replication ID in +CONTINUE
+	timed    bool // supports hash field expiration
+	valkey   bool // supports it in the format of Valkey 9
+	modules  bool // has JSON and the probabilistic types built in, unlike earlier releases of cachesrv
+	suggests bool // also has suggestions, synonyms and spelling dictionaries
 
 	versioned bool // announced a version, as Valkey does since 8.0
 	redis8    bool // announced a capability introduced in Redis 8.0
@@ -61,6 +62,7 @@ func cmdREPLCONF(c Request) error {
 			c.handshake.psync2 = c.handshake.psync2 || command.EqualFold(v, "psync2")
 			c.handshake.timed = c.handshake.timed || command.EqualFold(v, "rdb12")
 			c.handshake.modules = c.handshake.modules || command.EqualFold(v, "module-types")
+			c.handshake.suggests = c.handshake.suggests || command.EqualFold(v, "suggestions")
 			c.handshake.redis8 = c.handshake.redis8 || command.EqualFold(v, "rdb-channel-repl")
 			c.handshake.restore = c.handshake.restore || command.EqualFold(v, "restore")
 		case command.EqualFold(name, "version"): // 9 or later is Valkey, or cachesrv, which also announces rdb12

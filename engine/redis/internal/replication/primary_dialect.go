@@ -17,7 +17,10 @@ import (
 
 // moduleFeatures depend on a module or a data type, which the handshake of Redis and Valkey does not reveal.
 const moduleFeatures = command.FeatureSearch | command.FeatureTimeSeries | command.FeatureJSON | command.FeatureVectorSets | command.FeatureArrays |
-	command.FeatureBloom | command.FeatureRedisBloom | command.FeatureValkeyBloom | command.FeatureSketches
+	command.FeatureBloom | command.FeatureRedisBloom | command.FeatureValkeyBloom | command.FeatureSketches | wordFeatures
+
+// wordFeatures are newer than the other module features. Releases without them refuse their commands.
+const wordFeatures = command.FeatureSuggestions | command.FeatureWordLists
 
 // serversWith names the oldest servers that have one feature.
 func serversWith(f command.Feature) string {
@@ -38,6 +41,10 @@ func serversWith(f command.Feature) string {
 		return "Redis 8.8 with repl-rdb-channel on"
 	case command.FeatureSearch:
 		return "a current cachesrv, because it is in a transaction"
+	case command.FeatureSuggestions:
+		return "Redis with its search module or a current cachesrv"
+	case command.FeatureWordLists:
+		return "a current cachesrv"
 	case command.FeatureTimeSeries:
 		return "Redis with its timeseries module or a current cachesrv"
 	case command.FeatureJSON:
@@ -75,9 +82,11 @@ func (mgr *Manager) dialectOf(w Handshake, loads int) dialect {
 	const redis74 = command.FeaturePayload11 | command.FeatureFieldExpiry | command.FeaturePayload12
 	setting := mgr.settings.Int("rdb-version")
 	switch {
-	case w.timed && w.modules: // cachesrv
+	case w.timed && w.suggests: // cachesrv
 		return dialect{features: command.AllFeatures}
-	case w.timed: // an earlier release
+	case w.timed && w.modules: // an earlier release
+		return dialect{features: command.AllFeatures &^ wordFeatures}
+	case w.timed: // one before that
 		return dialect{features: command.AllFeatures &^ moduleFeatures}
 	case w.valkey:
 		return dialect{features: command.FeaturePayload11 | command.FeatureFieldExpiry | command.FeatureHashEx | command.FeatureValkey9, version: rdb.Valkey}
@@ -155,7 +164,7 @@ func (l *ReplicaLink) negotiate() {
 		l.mgr.shared.ValkeyReplicas.Store(true)
 	}
 	if l.dialect.features != command.AllFeatures && l.Handshake.Port != 0 {
-		l.filter = &streamFilter{table: l.mgr.shared.Table, allowed: l.dialect.features}
+		l.filter = &streamFilter{table: l.mgr.shared.Table, allowed: l.dialect.features, foreign: !l.Handshake.timed}
 	}
 }
 

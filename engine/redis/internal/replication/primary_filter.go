@@ -12,6 +12,8 @@ import (
 // streamFilter reads the stream in pieces of any size, starting between two commands. It keeps only a few bytes of each
 // word, so a large command costs no memory.
 type streamFilter struct {
+	foreign bool // the replica is Redis or Valkey
+
 	table   *command.Table
 	allowed command.Feature
 	missing command.Feature // the first required feature that is not allowed
@@ -149,6 +151,9 @@ func (s *streamFilter) begin(name []byte) (f command.Feature) {
 	if !s.inMulti {
 		f &^= command.FeatureSearch
 	}
+	if !s.inMulti && s.foreign {
+		f &^= command.FeatureWordLists
+	}
 	return f
 }
 
@@ -185,6 +190,8 @@ func moduleFeature(name string) command.Feature {
 		return command.FeatureRedisBloom
 	case "bloomfltr":
 		return command.FeatureValkeyBloom
+	case "trietype0":
+		return command.FeatureSuggestions
 	case "vectorset":
 		return command.FeatureVectorSets
 	case "MBbloomCF", "CMSk-TYPE", "TopK-TYPE", "TDIS-TYPE":

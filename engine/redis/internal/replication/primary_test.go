@@ -63,6 +63,7 @@ func TestStreamFilterFindsWhatAReplicaLacks(t *testing.T) {
 		{[]string{"json.numincrby", "k", "$", "1"}, command.FeatureJSON},
 		{[]string{"vadd", "k", "VALUES", "1", "1", "a"}, command.FeatureVectorSets},
 		{[]string{"bf.add", "k", "a"}, command.FeatureBloom},
+		{[]string{"RESTORE", "k", "0", module("trietype0")}, command.FeatureSuggestions},
 		{[]string{"TDIGEST.CDF", "k", "0"}, command.FeatureSketches},
 		{[]string{"TS.LATER", "k"}, command.FeatureTimeSeries},
 		{[]string{"XNACK", "k", "g", "FAIL", "IDS", "1", "1-1"}, command.FeatureNack},

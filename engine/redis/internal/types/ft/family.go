@@ -129,7 +129,6 @@ func refusedRows() (list []*command.Row) {
 		commands []string
 	}{
 		{"hybrid search", []string{"ft.hybrid"}},
-		{"suggestions", []string{"ft.sugadd", "ft.sugdel", "ft.sugget", "ft.suglen"}},
 		{"spelling correction", []string{"ft.spellcheck", "ft.dictadd", "ft.dictdel", "ft.dictdump"}},
 		{"synonyms", []string{"ft.synupdate", "ft.syndump"}},
 	} {
