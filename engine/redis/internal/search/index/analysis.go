@@ -9,6 +9,7 @@ import (
 	"sync"
 	"unicode/utf8"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/search/shape"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/text"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/vector"
 )
@@ -30,6 +31,7 @@ type FieldInput struct {
 	Texts    []string  // Text and Tag; for Geo, the points as they were written
 	Numbers  []float64 // Numeric; for Geo, the geohash scores
 	Vectors  []vector.Vector
+	Shape    *shape.Shape // its western bound is in Numbers
 }
 
 func (in *FieldInput) exists(f *Field) bool {
@@ -146,7 +148,7 @@ func (a *analysis) addWords(def *Definition, field int, language *text.Language,
 	weight, stemWeight := def.weights[f.textID], def.stemWeights[f.textID]
 	for i, s := range texts {
 		if i > 0 {
-			a.position += valueGap
+			a.position += valueGap - 1
 		}
 		if s == "" && f.Has(IndexEmpty) {
 			a.length += weight
@@ -166,7 +168,7 @@ func (a *analysis) addWords(def *Definition, field int, language *text.Language,
 					a.addOccurrence(stemTerm, stem, f, stemWeight)
 				}
 			}
-			for _, group := range def.Synonyms[t.Word] {
+			for _, group := range def.Synonyms.Groups(t.Word) {
 				a.addOccurrence(wordTerm, synonymPrefix+group, f, weight)
 			}
 			if f.Has(Phonetic) {

@@ -28,10 +28,11 @@ const (
 	Numeric
 	Geo
 	Vector
+	GeoShape
 )
 
 // FieldTypes are the names of the types.
-var FieldTypes = []string{Text: "TEXT", Tag: "TAG", Numeric: "NUMERIC", Geo: "GEO", Vector: "VECTOR"}
+var FieldTypes = []string{Text: "TEXT", Tag: "TAG", Numeric: "NUMERIC", Geo: "GEO", Vector: "VECTOR", GeoShape: "GEOSHAPE"}
 
 func (t FieldType) String() string { return FieldTypes[t] }
 
@@ -58,6 +59,7 @@ type Field struct {
 	Flags      FieldFlags
 	Weight     float64 // Text
 	Separator  string  // Tag: one byte, or none
+	Spherical  bool    // GeoShape: the coordinates are longitudes and latitudes
 
 	Vector    vector.Options
 	Element   string // the type of the elements in blobs, which may differ from the stored one
@@ -87,7 +89,7 @@ type Definition struct {
 	Options   []string // flags that are reported, such as NOOFFSETS
 	Temporary int64    // seconds without use after which the index is dropped; 0: never
 
-	Synonyms map[string][]string // the groups of each folded word
+	Synonyms Synonyms
 
 	Fields []Field
 

@@ -37,6 +37,7 @@ type extras struct {
 	payload  *string
 	expiries map[int]int64     // of the hash fields that have a TTL
 	numbers  map[int][]float64 // those of a field after the first
+	shapes   []fieldShape
 	bytes    int64
 }
 
@@ -149,6 +150,9 @@ func (x *Index) linkValues(slot uint32, doc *document, field int, f *Field, in *
 	}
 	if f.Has(Sortable) && len(in.Texts) > 0 {
 		x.linkText(slot, fx, f, in.Texts[0])
+	}
+	if in.Shape != nil {
+		x.linkShape(slot, doc, field, in.Shape)
 	}
 	if len(in.Numbers) == 0 {
 		return true

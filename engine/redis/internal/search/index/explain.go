@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/query"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/search/shape"
 )
 
 // Step describes one clause, and after a run what it has cost.
@@ -101,6 +102,8 @@ func (n *clause) describe() Step {
 		s.Type, s.Detail = "NUMERIC", fmt.Sprintf("%s <= @%s <= %s", formatBound(n.Min), n.Field, formatBound(n.Max))
 	case query.Radius:
 		s.Type, s.Detail = "GEO", fmt.Sprintf("@%s: %f,%f --> %f m", n.Field, n.Circle.Lon, n.Circle.Lat, n.Circle.Meters)
+	case query.Shape:
+		s.Type, s.Detail = "GEOSHAPE", fmt.Sprintf("@%s: %s %.256s", n.Field, shape.Relations[n.Relation], n.Text)
 	case query.VectorRange:
 		s.Type, s.Detail = "VECTOR", fmt.Sprintf("vectors in @%s within %g", n.Field, n.Max)
 	case query.Word:

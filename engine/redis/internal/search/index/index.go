@@ -29,6 +29,7 @@ type Index struct {
 	closed   bool
 	changes  uint64 // counts what invalidates the positions of iterators
 	lastID   DocID
+	outdated atomic.Uint64 // the last DocID before Outdate
 	slots    table[struct{}]
 	reserved map[string]uint32 // keys that restored graphs refer to and that are not indexed yet, with their slots
 	docs     column[document]
@@ -40,7 +41,7 @@ type Index struct {
 	terms           table[*term]
 	unused          []*term // to prune at the end of a change, which may give them documents again
 
-	pausedMu sync.Mutex            // guards paused among readers; a leaf
+	pausedMu sync.Mutex            // guards paused; a leaf
 	paused   map[*Matches]struct{} // the runs that have released the lock before their end
 
 	timedKeys, timedFields    int // documents with a TTL, and with one of a field
@@ -61,6 +62,7 @@ type fieldIndex struct {
 	multiples int            // documents with more than one number
 	texts     []*string      // by slot, of a sortable field
 	vectors   *vector.Index
+	widest    float64 // of the shapes that it has had
 }
 
 // New returns an empty index.
@@ -73,6 +75,7 @@ func New(def *Definition, memory *Memory) (*Index, error) {
 	x.postingMemory.arena, x.documentMemory.arena, x.columnMemory.arena = a, a, a
 	x.docs.memory, x.ids.memory = &x.documentMemory, &x.documentMemory
 	x.resetTables()
+	x.def.Store(def)
 	return x, x.Extend(def)
 }
 
@@ -100,6 +103,13 @@ func (x *Index) Extend(def *Definition) error {
 	x.fields = fields
 	x.def.Store(def)
 	return nil
+}
+
+// Outdate makes IsCurrent false for all documents, until their next Put.
+func (x *Index) Outdate() {
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	x.outdated.Store(uint64(x.lastID))
 }
 
 func (x *Index) dictionary(kind termKind, field int) *dictionary {
@@ -172,7 +182,7 @@ func (x *Index) unlock() {
 		x.prune(t)
 	}
 	x.unused = nil
-	outside, heap := int64(0), indexBytes+x.words.bytes+x.presence.bytes
+	outside, heap := int64(0), indexBytes+x.words.bytes+x.presence.bytes+x.Definition().Synonyms.Bytes()
 	for _, a := range [...]*account{&x.postingMemory, &x.documentMemory, &x.columnMemory} {
 		outside, heap = outside+a.inArena, heap+a.onHeap
 		if a.freedInArena > 16<<20 {
@@ -232,7 +242,7 @@ func (x *Index) Put(in *Input) error {
 		x.remove(slot)
 		return err
 	}
-	x.docs.at(slot).bytes = uint32(min(x.shareOf(slot, def, in, a), math.MaxUint32))
+	x.docs.at(slot).bytes = uint32(min(x.shareOf(slot, def, in, a), math.MaxInt32))
 	return nil
 }
 

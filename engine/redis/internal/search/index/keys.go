@@ -83,10 +83,10 @@ func (x *Index) unlinkKey(slot uint32, doc *document) {
 // Has reports whether a key is indexed.
 func (x *Index) Has(key []byte) bool { return x.row(key).id != 0 }
 
-// IsCurrent reports whether a key has been indexed with all of the current fields.
+// IsCurrent reports whether a key has been indexed with all of the current fields, and since the last Outdate.
 func (x *Index) IsCurrent(key []byte) bool {
 	doc := x.row(key)
-	return doc.id != 0 && int(doc.fields) == len(x.Definition().Fields)
+	return uint64(doc.id) > x.outdated.Load() && int(doc.fields) == len(x.Definition().Fields)
 }
 
 // BytesOf estimates the memory that the index spends on a key, 0 if it has no document for it.

@@ -75,7 +75,7 @@ func (m *Matches) resolve(n *node) *clause {
 		return c
 	case query.All, query.Optional, query.VectorRange, query.Missing:
 		c.size, c.exact = all, n.Kind == query.All
-	case query.Range, query.Radius:
+	case query.Range, query.Radius, query.Shape:
 		c.exact = n == m.plan.root && n.Kind == query.Range && m.x.fields[n.field].multiples == 0
 		for _, s := range m.spans(n) {
 			if c.exact {
@@ -96,6 +96,9 @@ func (m *Matches) spans(n *node) (list []span) {
 	numbers := &m.x.fields[n.field].numbers
 	if n.Kind == query.Range {
 		return []span{numbers.between(n.Min, n.Max)}
+	}
+	if n.Kind == query.Shape {
+		return m.shapeSpans(n)
 	}
 	cover := shapeOf(n.Circle).Cover()
 	for _, cell := range cover.Cells() {
@@ -189,7 +192,7 @@ func (m *Matches) open(c *clause, candidates int) iterator {
 		m.rounds = true
 	}
 	it := m.openKind(c, candidates)
-	if m.x.timedFields > 0 && (c.Kind == query.Tags || c.Kind == query.Range || c.Kind == query.Radius) {
+	if m.x.timedFields > 0 && (c.Kind == query.Tags || c.Kind == query.Range || c.Kind == query.Radius || c.Kind == query.Shape) {
 		it = &unexpired{it, m, c.field}
 	}
 	if m.Profile && !isEmpty(it) {
@@ -232,6 +235,8 @@ func (m *Matches) openKind(c *clause, candidates int) iterator {
 		return &negation{constant{m: m}, present}
 	case query.Range, query.Radius:
 		return m.openNumbers(c, candidates)
+	case query.Shape:
+		return m.openShapes(c, candidates)
 	case query.VectorRange:
 		return m.openVectorRange(c.node, candidates)
 	}
@@ -322,6 +327,11 @@ func (m *Matches) openNumbers(c *clause, candidates int) iterator {
 	if c.size > 2*candidates || c.size > m.x.ids.len/8 {
 		return &filter{base, m.acceptsNumber(c.node)}
 	}
+	return m.listNumbers(c, base)
+}
+
+// listNumbers collects the documents in the spans of a clause.
+func (m *Matches) listNumbers(c *clause, base constant) iterator {
 	if !m.reserve(int64(c.size) * 8) {
 		return &empty{}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cachesrv/cachesrv/engine/redis/geo"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/query"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/search/shape"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/text"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/vector"
 )
@@ -44,7 +45,7 @@ type Plan struct {
 
 	allText, stemmed, phonetic fieldMask
 	bySound                    *bool // the attribute $phonetic of the clause that is being compiled
-	clauses, words             int
+	clauses, words, points     int
 	err                        error
 }
 
@@ -62,6 +63,7 @@ type node struct {
 	inFields bool // it follows the names of text fields
 	vector   vector.Vector
 	area     *geo.Search
+	shape    *shape.Shape
 }
 
 func nothing() *node { return &node{Node: &query.Node{Kind: query.Or, Weight: 1}} }
@@ -130,6 +132,8 @@ func (p *Plan) compile(q *query.Node, mask fieldMask) *node {
 		return p.onField(q, Numeric)
 	case query.Radius:
 		return p.compileRadius(q)
+	case query.Shape:
+		return p.compileShape(q)
 	case query.VectorRange:
 		return p.onField(q, Vector)
 	case query.Missing:
@@ -284,11 +288,29 @@ func (p *Plan) onField(q *query.Node, want FieldType) *node {
 const maxVectorClauses = 64
 
 func (p *Plan) compileRadius(q *query.Node) *node {
-	n, shape := p.onField(q, Geo), shapeOf(q.Circle)
-	if !shape.At.Valid() || !(shape.Radius > 0) || math.IsInf(shape.Radius, 0) {
+	n, circle := p.onField(q, Geo), shapeOf(q.Circle)
+	if !circle.At.Valid() || !(circle.Radius > 0) || math.IsInf(circle.Radius, 0) {
 		return p.fail(errors.New("invalid longitude, latitude or radius"))
 	}
-	n.area = new(shape.Search())
+	n.area = new(circle.Search())
+	return n
+}
+
+// maxPoints bounds the shapes of a query together, because checking a polygon takes quadratic time.
+const maxPoints = 2 * shape.MaxPoints
+
+func (p *Plan) compileShape(q *query.Node) *node {
+	n := p.onField(q, GeoShape)
+	if p.err != nil {
+		return n
+	}
+	var err error
+	if n.shape, err = shape.Parse(q.Text, p.def.Fields[n.field].Spherical); err != nil {
+		return p.fail(err)
+	}
+	if p.points += n.shape.Points(); p.points > maxPoints {
+		return p.fail(fmt.Errorf("the shapes of the query have more than %d points", maxPoints))
+	}
 	return n
 }
 
@@ -328,7 +350,7 @@ func (p *Plan) compileWord(q *query.Node, mask fieldMask, stem bool) *node {
 			n.stem = p.options.Language.Stem(n.text)
 		}
 		if stem {
-			n.synonyms = p.def.Synonyms[n.text]
+			n.synonyms = p.def.Synonyms.Groups(n.text)
 		}
 		switch indexed := mask.and(p.phonetic) != (fieldMask{}); {
 		case !indexed && p.bySound != nil && *p.bySound:
@@ -393,7 +415,7 @@ func (n *node) highlights(p *Plan, word, stem string) bool {
 		return slices.ContainsFunc(n.children, func(c *node) bool { return c.highlights(p, word, stem) })
 	case n.Kind == query.Word:
 		return word == n.text || n.stem != "" && stem == n.stem || n.sound != "" && soundOf(word) == n.sound ||
-			slices.ContainsFunc(p.def.Synonyms[word], func(group string) bool { return slices.Contains(n.synonyms, group) })
+			slices.ContainsFunc(p.def.Synonyms.Groups(word), func(group string) bool { return slices.Contains(n.synonyms, group) })
 	}
 	_, match := n.matcher(p.options.MinPrefix)
 	return match != nil && match(word)

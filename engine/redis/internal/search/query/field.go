@@ -3,14 +3,12 @@
 package query
 
 import (
-	"errors"
 	"math"
 	"strings"
 
+	"github.com/cachesrv/cachesrv/engine/redis/internal/search/shape"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/text"
 )
-
-var errShape = errors.New("GEOSHAPE queries are not supported")
 
 // field parses a clause that starts with @.
 func (p *parser) field() *Node {
@@ -159,13 +157,24 @@ func (p *parser) brackets(n *Node) {
 		if n.Kind, n.Max = VectorRange, p.number(); n.Max < 0 {
 			p.expected("a radius that is not negative")
 		}
-		n.Vector = &Vector{Blob: p.blob()}
-	case p.keyword("within"), p.keyword("contains"), p.keyword("intersects"), p.keyword("disjoint"):
-		p.fail(errShape)
+		n.Vector = &Vector{Blob: p.blob("the vector")}
+	case p.dialect > 1 && p.relation(n):
+		n.Kind, n.Text = Shape, p.blob("the shape")
 	default:
 		p.numbers(n)
 	}
 	p.need("]")
+}
+
+// relation reports whether the name of a relation between shapes follows.
+func (p *parser) relation(n *Node) bool {
+	for relation, name := range shape.Relations {
+		if p.keyword(strings.ToLower(name)) {
+			n.Relation = shape.Relation(relation)
+			return true
+		}
+	}
+	return false
 }
 
 // numbers parses one number, the two of a range, or the three and the unit of a circle.
@@ -199,9 +208,9 @@ func (p *parser) bound(inside float64) float64 {
 	return p.number()
 }
 
-func (p *parser) blob() string {
+func (p *parser) blob(what string) string {
 	if p.skipSpace(); p.byteAt(0) != '$' {
-		p.expected("a parameter with the vector")
+		p.expected("a parameter with " + what)
 		return ""
 	}
 	return p.parameter()
@@ -218,7 +227,7 @@ func (p *parser) nearest(filter *Node) *Node {
 	v := &Vector{K: p.integer(0, "the number of neighbors")}
 	p.need("@")
 	n.Field, n.Vector = p.word(), v
-	v.Blob = p.blob()
+	v.Blob = p.blob("the vector")
 	for p.err == nil && !p.take("]") {
 		start := p.at
 		if name := strings.ToLower(p.word()); !p.vectorOption(v, name) && p.err == nil {

@@ -4,7 +4,11 @@
 // names and stop words are resolved by package index.
 package query
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/cachesrv/cachesrv/engine/redis/internal/search/shape"
+)
 
 // Limits of a query.
 const (
@@ -39,6 +43,7 @@ const (
 	Missing                 // the document lacks Field
 	VectorRange             // Field is within Max of Vector
 	Nearest                 // the K of one child's documents that are nearest to Vector; only at the root
+	Shape                   // Field has the Relation to the shape whose WKT is Text
 )
 
 // Node is one clause. Parameters have been substituted.
@@ -54,6 +59,7 @@ type Node struct {
 	Min, Max float64 // inclusive
 	Circle   Circle
 	Vector   *Vector
+	Relation shape.Relation
 
 	Weight  float64 // 1 by default
 	Slop    int     // words that may stand between the children of And; negative: any number

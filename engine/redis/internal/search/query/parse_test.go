@@ -62,7 +62,7 @@ var parseCases = [][3]string{
 	{`"a`, "Syntax error", "="},
 	{"@g:{}", "Syntax error", "="},
 	{"@n:[nan 1]", "Syntax error", "="},
-	{"@s:[WITHIN $v]", "GEOSHAPE", "="},
+	{"@s:[WITHIN v]", "Syntax error", "="},
 }
 
 func TestParse(t *testing.T) {

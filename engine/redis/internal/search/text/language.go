@@ -58,6 +58,10 @@ var languages = []*Language{
 	{Name: "swedish", stem: snowball(swedish.Stem)},
 	{Name: "tamil", stem: snowball(tamil.Stem)},
 	{Name: "turkish", stem: snowball(turkish.Stem)},
+
+	// Redis has stemmers for these too. Its indexes load, and match words as they are written.
+	{Name: "armenian"}, {Name: "basque"}, {Name: "catalan"}, {Name: "hindi"}, {Name: "indonesian"}, {Name: "lithuanian"},
+	{Name: "nepali"}, {Name: "serbian"}, {Name: "yiddish"},
 }
 
 // FindLanguage returns the language of a name in any case, or nil.
@@ -73,12 +77,15 @@ func FindLanguage(name string) *Language {
 // Ideographic reports whether the language is written without spaces between words.
 func (l *Language) Ideographic() bool { return l.ideographic }
 
+// HasStemmer reports whether Stem changes any word.
+func (l *Language) HasStemmer() bool { return l.stem != nil }
+
 // maxStemmed bounds the words that are stemmed, because each of a stemmer's edits copies the word.
 const maxStemmed = 128
 
 // Stem returns the stem of a folded word.
 func (l *Language) Stem(word string) string {
-	if len(word) > maxStemmed || !utf8.ValidString(word) {
+	if !l.HasStemmer() || len(word) > maxStemmed || !utf8.ValidString(word) {
 		return word
 	}
 	return l.cachedStem(word)
