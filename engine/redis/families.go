@@ -64,6 +64,7 @@ func families() []command.Family {
 		tags.Family(),
 		keyevents.Family(),
 		ft.Family(),
+		ft.DictionaryFamily(),
 		suggestions.Family(),
 	}
 }

@@ -3,7 +3,6 @@
 package ft_test
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/ft"
@@ -33,6 +32,14 @@ var usesOfAnIndex = map[string][]string{
 	"ft.explain":       {"theirs *"},
 	"ft.explaincli":    {"theirs *"},
 	"ft.cursor":        {"READ theirs 1", "DEL theirs 1"},
+	"ft.hybrid":        {"theirs SEARCH * VSIM @v x"},
+	"ft.spellcheck":    {"theirs x", "mine x TERMS INCLUDE b:words"},
+	"ft.synupdate":     {"theirs g x y"},
+	"ft._syndel":       {"theirs g"},
+	"ft.syndump":       {"theirs"},
+	"ft.dictadd":       {"b:words x"},
+	"ft.dictdel":       {"b:words x"},
+	"ft.dictdump":      {"b:words"},
 	"ft.tagvals":       {"theirs t"},
 	"ft.debug":         {"TTL theirs"},
 	"ft.get":           {"theirs a:1"},
@@ -50,9 +57,9 @@ func newTenants(t *testing.T, rules string) client {
 
 func TestEveryCommandRefusesAForeignIndex(t *testing.T) {
 	c := newTenants(t, "~a:*")
-	for _, row := range ft.Family().Commands {
+	for _, row := range append(ft.Family().Commands, ft.DictionaryFamily().Commands...) {
 		uses, listed := usesOfAnIndex[row.Name]
-		if !listed && !strings.HasPrefix(row.Sum, "Not supported") {
+		if !listed {
 			t.Errorf("%s is missing from usesOfAnIndex", row.Name)
 		}
 		for _, arguments := range uses {

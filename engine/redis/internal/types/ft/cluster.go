@@ -206,7 +206,8 @@ func (r *request) reconcile(name string) error {
 	}
 	var best report
 	var dropped []string
-	for _, one := range append(reports, r.report(name)) {
+	reports = append(reports, r.report(name))
+	for _, one := range reports {
 		if dropped = append(dropped, one.Dropped...); len(one.Words) > len(best.Words) {
 			best = one
 		}
@@ -231,6 +232,9 @@ func (r *request) reconcile(name string) error {
 		if r.outside(func() { _, err = gather() }); err != nil {
 			return err
 		}
+	}
+	if slices.ContainsFunc(reports, func(one report) bool { return one.HasSynonyms }) {
+		return r.reconcileSynonyms(best.Words[0])
 	}
 	return nil
 }

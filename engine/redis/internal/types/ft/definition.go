@@ -40,11 +40,12 @@ var flagNames = []string{"CASESENSITIVE", "SORTABLE", "UNF", "NOSTEM", "NOINDEX"
 
 // allowedFlags are by field type.
 var allowedFlags = []index.FieldFlags{
-	index.Text:    ^index.CaseSensitive,
-	index.Tag:     ^(index.NoStem | index.Phonetic),
-	index.Numeric: index.Sortable | index.Unnormalized | index.NoIndex | index.IndexMissing,
-	index.Geo:     index.Sortable | index.Unnormalized | index.NoIndex | index.IndexMissing,
-	index.Vector:  index.Sortable | index.NoIndex | index.IndexMissing,
+	index.Text:     ^index.CaseSensitive,
+	index.Tag:      ^(index.NoStem | index.Phonetic),
+	index.Numeric:  index.Sortable | index.Unnormalized | index.NoIndex | index.IndexMissing,
+	index.Geo:      index.Sortable | index.Unnormalized | index.NoIndex | index.IndexMissing,
+	index.Vector:   index.Sortable | index.NoIndex | index.IndexMissing,
+	index.GeoShape: index.Sortable | index.Unnormalized | index.NoIndex | index.IndexMissing,
 }
 
 // parseDefinition reads the arguments of FT.CREATE.
@@ -128,9 +129,6 @@ func parseFields(a *arguments, json bool) (fields []index.Field) {
 		if len(f.Identifier) > maxName || len(f.Name) > maxName {
 			a.fail(errLongName)
 		}
-		if a.take("GEOSHAPE") {
-			a.fail(unsupported("GEOSHAPE"))
-		}
 		a.last = "the field " + f.Name
 		switch f.Type = index.FieldType(a.choice(index.FieldTypes...)); {
 		case f.Type == index.Text:
@@ -139,6 +137,8 @@ func parseFields(a *arguments, json bool) (fields []index.Field) {
 			f.Separator = ","
 		case f.Type == index.Vector:
 			parseVector(a, &f)
+		case f.Type == index.GeoShape:
+			f.Spherical = atAliasedField(a) || a.take("SPHERICAL") || !a.take("FLAT")
 		}
 		for parseFieldOption(a, &f) {
 		}
@@ -280,6 +280,13 @@ func algorithm(f *index.Field) string {
 	return "FLAT"
 }
 
+func coordinates(f *index.Field) string {
+	if f.Spherical {
+		return "SPHERICAL"
+	}
+	return "FLAT"
+}
+
 func flagsOf(flags index.FieldFlags) (names []string) {
 	for i, name := range flagNames {
 		if flags>>i&1 != 0 {
@@ -301,6 +308,8 @@ func appendFields(words []string, def *index.Definition, fields []index.Field) [
 			}
 		case f.Type == index.Tag && (f.Separator != "" || !def.JSON):
 			words = append(words, "SEPARATOR", f.Separator)
+		case f.Type == index.GeoShape:
+			words = append(words, coordinates(f))
 		case f.Type == index.Vector:
 			list := []string{"TYPE", f.Element, "DIM", strconv.Itoa(f.Vector.Dim), "DISTANCE_METRIC", metrics[f.Vector.Metric]}
 			if f.Vector.M > 0 {

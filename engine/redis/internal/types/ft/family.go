@@ -13,12 +13,14 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/command"
 )
 
+var module = command.Module{Name: "search", Version: 80800}
+
 // Family returns the search commands.
 func Family() command.Family {
 	return command.Family{
-		Commands: append(rows(), refusedRows()...),
+		Commands: rows(),
 		Category: "search",
-		Module:   command.Module{Name: "search", Version: 80800},
+		Module:   module,
 		Needs:    command.FeatureSearch,
 		Start:    start,
 		Flushed:  flushed,
@@ -66,6 +68,15 @@ func rows() []*command.Row {
 			Cost: queryCost, Sum: "Returns the documents that match a query."},
 		{Name: "ft.aggregate", Arity: -3, Flags: read | command.Callable | command.ChecksKeys, Run: handler(cmdAGGREGATE), Syntax: querySyntax,
 			Cost: queryCost, Sum: "Transforms, groups and sorts the documents that match a query."},
+		{Name: "ft.hybrid", Arity: -7, Flags: read | command.ChecksKeys, Run: handler(cmdHYBRID),
+			Syntax: `index "SEARCH" query [search-option...] "VSIM" field vector [option...]`,
+			Cost:   queryCost, Sum: "Combines the results of a text query and a vector query."},
+		{Name: "ft.spellcheck", Arity: -3, Flags: read | command.Callable, Run: handler(cmdSPELLCHECK), Syntax: querySyntax,
+			Cost: "O(N) for each unknown word, N being the number of words", Sum: "Suggests corrections for the words of a query that no document has."},
+		{Name: "ft.synupdate", Arity: -4, Flags: grow | command.Callable, Needs: command.FeatureWordLists, Run: handler(cmdSYNUPDATE),
+			Syntax: "index group [SKIPINITIALSCAN] word...", Cost: scanCost, Sum: "Adds words to a group of synonyms."},
+		{Name: "ft.syndump", Arity: 2, Flags: read | command.Callable, Run: handler(cmdSYNDUMP), Syntax: "index",
+			Cost: "O(N), N being the number of synonyms", Sum: "Returns the synonyms of an index with their groups."},
 		{Name: "ft.profile", Arity: -5, Flags: read | command.Profiles, Run: handler(cmdPROFILE),
 			Syntax: `index kind:<SEARCH | AGGREGATE> [LIMITED] "QUERY" query [option...]`,
 			Cost:   queryCost, Sum: "Runs a query and reports what its clauses cost."},
@@ -106,6 +117,8 @@ func rows() []*command.Row {
 			Cost: "O(1)", Sum: "Adds an alias unless it exists."},
 		{Name: "ft._aliasdelifx", Arity: 2, Flags: change | command.System | command.Callable, Run: handler(cmdALIASDELIFX), Syntax: "alias",
 			Cost: "O(1)", Sum: "Removes an alias if it exists."},
+		{Name: "ft._syndel", Arity: 3, Flags: change | command.System | command.Callable, Needs: command.FeatureWordLists, Run: handler(cmdSYNDEL),
+			Syntax: "index group", Cost: scanCost, Sum: "Removes a group of synonyms."},
 	}
 	for _, row := range list {
 		row.Group, row.Since = "search", "2.0.0"
@@ -120,23 +133,4 @@ func keysFromSecond() []command.KeySpec {
 	specs := command.AllKeys(command.RO | command.Reads)
 	specs[0].First = 2
 	return specs
-}
-
-// refusedRows are the commands of features that do not exist here. They answer with an error that names the feature.
-func refusedRows() (list []*command.Row) {
-	for _, feature := range []struct {
-		name     string
-		commands []string
-	}{
-		{"hybrid search", []string{"ft.hybrid"}},
-		{"spelling correction", []string{"ft.spellcheck", "ft.dictadd", "ft.dictdel", "ft.dictdump"}},
-		{"synonyms", []string{"ft.synupdate", "ft.syndump"}},
-	} {
-		for _, name := range feature.commands {
-			list = append(list, &command.Row{Name: name, Arity: -2, Flags: command.ReadOnly, Runs: command.Coordinator, Group: "search", Since: "2.0.0",
-				Syntax: "argument...", Cost: "O(1)", Sum: "Not supported: " + feature.name + ".",
-				Run: handler(func(*request) error { return unsupported(upper(name) + " (" + feature.name + ")") })})
-		}
-	}
-	return list
 }

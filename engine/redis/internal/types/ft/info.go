@@ -16,9 +16,10 @@ import (
 
 // report is what one shard knows about a name.
 type report struct {
-	Words   []string // the definition; nil if there is no such index
-	Aliases []string
-	Dropped []string // the names that it has dropped lately
+	Words       []string // the definition; nil if there is no such index
+	Aliases     []string
+	HasSynonyms bool
+	Dropped     []string // the names that it has dropped lately
 
 	Stats            index.Stats
 	Queries          int64
@@ -36,6 +37,7 @@ func (r *request) report(name string) report {
 	if e == nil {
 		return rep
 	}
+	rep.HasSynonyms = e.def.Synonyms.Bytes() > 0
 	if rep.Words, rep.Aliases = e.words, c.aliasesOf(e); r.hidden(name) {
 		return rep // only a coordinator gets this, to reconcile definitions
 	}
@@ -225,6 +227,8 @@ func (r *request) replyAttributes(def *index.Definition) {
 			pairs = append(pairs, pair{"WEIGHT", f.Weight})
 		case index.Tag:
 			pairs = append(pairs, pair{"SEPARATOR", f.Separator})
+		case index.GeoShape:
+			pairs = append(pairs, pair{"coord_system", coordinates(f)})
 		case index.Vector:
 			pairs = append(pairs, pair{"algorithm", algorithm(f)}, pair{"data_type", f.Element}, pair{"dim", int64(f.Vector.Dim)},
 				pair{"distance_metric", metrics[f.Vector.Metric]})

@@ -81,6 +81,9 @@ func (r *request) create(ifMissing bool) error {
 	if err == nil {
 		err = r.permit(def.Prefixes)
 	}
+	if err == nil && !def.Language.HasStemmer() && !ifMissing && !r.Tx.Replays() { // indexes that exist elsewhere do without
+		err = unsupported("the language `" + def.Language.Name + "`")
+	}
 	if err == nil && def.Temporary > 0 && r.Server.Cluster {
 		err = unsupported("TEMPORARY in cluster mode")
 	}

@@ -127,6 +127,7 @@ func loadRedisRecord(server *command.Server, f *rdb.Reader) (install func(*core.
 			case r.refused != nil || err != nil:
 				skipped = append(skipped, fmt.Sprintf("%.128q: %v", def.Name, errors.Join(r.refused, err)))
 			default:
+				one.schema.def.Synonyms = def.Synonyms
 				list = append(list, one)
 			}
 		}
@@ -150,8 +151,10 @@ func (r *recordReader) definition() (def *index.Definition, aliases []string) {
 	def.JSON, def.Prefixes = r.text() == "JSON", r.list()
 	def.Filter, def.LanguageField, def.ScoreField, def.PayloadField = r.optionalText(), r.optionalText(), r.optionalText(), r.optionalText()
 	def.Score = r.double()
-	if r.uint() != 0 {
-		r.refused = errors.New("its default language is not English")
+	if number := r.int(); number < len(redisLanguages) {
+		def.Language = text.FindLanguage(redisLanguages[number])
+	} else {
+		r.refused = errors.New("its default language is unknown")
 	}
 	if r.f.Module.Version >= indexAllRecord {
 		r.uint()
@@ -159,8 +162,8 @@ func (r *recordReader) definition() (def *index.Definition, aliases []string) {
 	if flags&hasStopWords != 0 {
 		def.StopWords = text.NewStopWords(r.list())
 	}
-	if flags&hasSynonyms != 0 && r.lost == nil {
-		r.lost = errors.New("it has synonyms")
+	if flags&hasSynonyms != 0 {
+		def.Synonyms = r.synonyms()
 	}
 	if ms := int64(r.uint()); flags&isTemporary != 0 {
 		def.Temporary = max(ms/1000, 1)
@@ -175,6 +178,25 @@ func (r *recordReader) definition() (def *index.Definition, aliases []string) {
 		}
 	}
 	return def, r.list()
+}
+
+// redisLanguages are by their numbers.
+var redisLanguages = strings.Fields(`english arabic basque catalan chinese danish dutch finnish french german greek hindi hungarian
+	italian indonesian irish lithuanian nepali norwegian portuguese romanian russian spanish swedish tamil turkish armenian serbian yiddish`)
+
+// synonyms reads words, each with its groups.
+func (r *recordReader) synonyms() (synonyms index.Synonyms) {
+	members := map[string][]string{}
+	for n := r.uint(); n > 0 && r.lost == nil; n-- {
+		word := text.Fold(r.text())
+		for _, group := range r.list() {
+			members[group] = append(members[group], word)
+		}
+	}
+	for group, words := range members {
+		synonyms = synonyms.With(group, words, true)
+	}
+	return synonyms
 }
 
 // redisFieldFlags are by the bits of a field's options.
@@ -210,8 +232,7 @@ func (r *recordReader) field() (f index.Field) {
 		f.Type = index.Vector
 		r.vector(&f)
 	case 32:
-		r.uint() // the coordinate system
-		r.refused = unsupported("GEOSHAPE")
+		f.Type, f.Spherical = index.GeoShape, r.uint() == 1
 	default:
 		r.lost = errLayout
 	}

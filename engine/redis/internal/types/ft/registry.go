@@ -1,4 +1,4 @@
-// Indexes and aliases as registered state.
+// Indexes, aliases and synonyms as registered state.
 
 package ft
 
@@ -32,6 +32,13 @@ func states() []*command.Aux {
 		NewShard: command.Adopted, FromOldShard: oldAliases,
 		Copy: command.BeforeKeys, Probe: []string{"FT._ALIASLIST"},
 		Digest: command.DigestOfCreate,
+	}, {
+		Name: synonymsState, Scope: command.EveryShard, Entries: synonymEntries,
+		Record:   record,
+		Journal:  []string{"ft.synupdate", "ft._syndel"},
+		NewShard: command.Adopted,
+		Copy:     command.BeforeKeys,
+		Digest:   command.DigestOfCreate,
 	}}
 }
 
@@ -101,10 +108,13 @@ func oldReports(sh command.OldShard) ([]report, error) {
 	return slices.DeleteFunc(reports, func(one report) bool { return one.Words == nil }), err
 }
 
-// noteRemoved records that an index and its aliases are being dropped.
+// noteRemoved records that an index, its aliases and its synonyms are being dropped.
 func (s *state) noteRemoved(tx *core.Tx, e *entry) {
 	for _, alias := range s.catalog.Load().aliasesOf(e) {
 		s.server.NoteDropped(tx, aliasesState, 0, alias)
+	}
+	for group := range e.def.Synonyms.ByGroup() {
+		s.server.NoteDropped(tx, synonymsState, 0, groupName(e.def.Name, group))
 	}
 	s.server.NoteDropped(tx, indexesState, 0, e.def.Name)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/internal/jsondoc"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/expr"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/index"
+	"github.com/cachesrv/cachesrv/engine/redis/internal/search/shape"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/search/text"
 	jsontype "github.com/cachesrv/cachesrv/engine/redis/internal/types/json"
 )
@@ -124,7 +125,7 @@ func (sch *schema) passesFilter(src *source) (bool, error) {
 
 func (src *source) readHashField(f *index.Field, l locator, in *index.FieldInput) error {
 	content, expireAt, ok := src.text(l)
-	if !ok || len(content) == 0 && (f.Type == index.Numeric || f.Type == index.Geo) {
+	if !ok || len(content) == 0 && (f.Type == index.Numeric || f.Type == index.Geo || f.Type == index.GeoShape) {
 		return nil
 	}
 	in.Present, in.ExpireAt = true, expireAt
@@ -146,7 +147,10 @@ func (src *source) readHashField(f *index.Field, l locator, in *index.FieldInput
 }
 
 func addString(f *index.Field, s string, in *index.FieldInput) error {
-	if in.Texts = append(in.Texts, s); f.Type == index.Geo {
+	if in.Texts = append(in.Texts, s); f.Type == index.GeoShape {
+		return addShape(f, s, in)
+	}
+	if f.Type == index.Geo {
 		p, ok := expr.ParsePoint(s)
 		if !ok {
 			return fmt.Errorf("invalid geo value '%.64s': expected longitude,latitude", s)
@@ -154,6 +158,16 @@ func addString(f *index.Field, s string, in *index.FieldInput) error {
 		in.Numbers = append(in.Numbers, p.Score())
 	}
 	return nil
+}
+
+func addShape(f *index.Field, wkt string, in *index.FieldInput) (err error) {
+	if in.Shape != nil {
+		return errors.New("a GEOSHAPE field takes only one shape")
+	}
+	if in.Shape, err = shape.Parse(wkt, f.Spherical); err == nil {
+		in.Numbers = []float64{in.Shape.West}
+	}
+	return err
 }
 
 // maxExtracted bounds the text of one field, which a path with unions can select many times over.

@@ -57,6 +57,9 @@ func saveFields(server *command.Server) func(afterKeys bool, put func(name, valu
 		for _, e := range c.list {
 			if !afterKeys {
 				put(definitionField+e.def.Name, string(appendStrings(appendStrings(nil, e.words), c.aliasesOf(e))))
+				if e.def.Synonyms.Bytes() > 0 {
+					put(synonymsField+e.def.Name, string(encodeSynonyms(e.def.Synonyms)))
+				}
 				continue
 			}
 			for piece := range slices.Chunk(e.index.SaveGraphs(), graphsPiece) {
@@ -84,11 +87,20 @@ func parseSaved(words, aliases []string) (*saved, error) {
 
 func loadFields(server *command.Server) (read func(name, value string) error, install func(*core.Tx)) {
 	var list []*saved
-	read = func(name, value string) error {
-		if name, ok := strings.CutPrefix(name, graphsField); ok && server != nil {
-			if i := slices.IndexFunc(list, func(one *saved) bool { return one.schema.def.Name == name }); i >= 0 {
-				list[i].graphs = append(list[i].graphs, value)
-			}
+	owner := func(field, prefix string) *saved {
+		name, ok := strings.CutPrefix(field, prefix)
+		if i := slices.IndexFunc(list, func(one *saved) bool { return one.schema.def.Name == name }); ok && i >= 0 {
+			return list[i]
+		}
+		return nil
+	}
+	read = func(name, value string) (err error) {
+		if one := owner(name, graphsField); one != nil && server != nil {
+			one.graphs = append(one.graphs, value)
+		}
+		if one := owner(name, synonymsField); one != nil {
+			one.schema.def.Synonyms, err = decodeSynonyms([]byte(value))
+			return err
 		}
 		name, ok := strings.CutPrefix(name, definitionField)
 		if !ok {
