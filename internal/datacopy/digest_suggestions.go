@@ -15,7 +15,8 @@ func (d *valueDigest) suggestions(f *rdb.Reader) error {
 	var text []byte
 	for entries := f.Uint(); entries > 0 && f.Err() == nil; entries-- {
 		text = append(text[:0], f.Bytes()...)
-		d.add('g', math.Float64bits(f.Double()), text, f.Bytes())
+		score, payload := f.Double(), f.Bytes()
+		d.add('g', math.Float64bits(score), text, payload[:max(len(payload)-1, 0)]) // Redis adds an arbitrary byte
 	}
 	return f.Finish()
 }

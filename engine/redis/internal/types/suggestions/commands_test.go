@@ -4,6 +4,7 @@ package suggestions_test
 
 import (
 	"cmp"
+	"encoding/binary"
 	"fmt"
 	"maps"
 	"math"
@@ -13,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cachesrv/cachesrv/core/pack"
 	"github.com/cachesrv/cachesrv/engine/redis/internal/types/typetest"
 )
 
@@ -51,6 +53,16 @@ func TestCommands(t *testing.T) {
 	c.Want(":0\r\n", "EXISTS", "s")
 }
 
+// The byte after a payload of Redis is not always zero.
+func TestPayloadOfRedis(t *testing.T) {
+	c := typetest.New(t)
+	c.Want(":1\r\n", "FT.SUGADD", "s", "word", "1", "PAYLOAD", "data")
+	_, dump, _ := strings.Cut(strings.TrimSuffix(c.Do("DUMP", "s"), "\r\n"), "\r\n")
+	body := []byte(strings.Replace(dump[:len(dump)-8], "data\x00", "data4", 1))
+	c.Want("+OK\r\n", "RESTORE", "copy", "0", string(binary.LittleEndian.AppendUint64(body, pack.CRC64(0, body))))
+	c.Want(array("word", "data"), "FT.SUGGET", "copy", "w", "WITHPAYLOADS")
+}
+
 func distance(a, b string) int {
 	if a == "" || b == "" {
 		return len(a) + len(b)
@@ -69,7 +81,7 @@ func complete(model map[string]float32, prefix string, allowed int) []string {
 		for end := range len(text) {
 			edits = min(edits, distance(prefix, text[:end+1]))
 		}
-		if text == prefix {
+		if len(text) == len(prefix) && strings.HasPrefix(text, prefix[:(len(prefix)+1)/2]) {
 			score = math.MaxInt32
 		}
 		if edits <= allowed {

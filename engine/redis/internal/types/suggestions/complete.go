@@ -52,19 +52,17 @@ func (s *search) Pop() any {
 func (s *search) run(d *dictionary) []completion {
 	s.runes = bytes.Runes(s.prefix)
 	s.row = make([]int, len(s.runes)+1)
-	exact := d.find(s.prefix)
-	if exact != 0 { // it outranks the others, whatever its tier
-		s.offer(d.entry(exact), math.MaxInt32, 0)
-	}
 	at := d.tree.Seek(0)
-	for m, e := d.next(&at); e != nil; m, e = d.next(&at) {
-		if len(s.best) == s.most && float64(s.best[0].score) > ceiling(e[0]) {
-			break
+	for _, e := d.next(&at); e != nil; _, e = d.next(&at) {
+		edits, skipTo := s.match(e)
+		if edits >= 0 {
+			s.offer(e, edits)
 		}
-		if edits, skipTo := s.match(e); skipTo != nil {
+		if edits >= 0 && len(s.best) == s.most && float64(s.best[0].score) > ceiling(e[0]) {
+			skipTo = s.pastCompletions(e)
+		}
+		if skipTo != nil {
 			at = d.seek(skipTo)
-		} else if _, score, _ := e.parts(); edits >= 0 && m != exact {
-			s.offer(e, score, edits)
 		}
 	}
 	slices.SortFunc(s.best, compare)
@@ -112,9 +110,38 @@ func (s *search) matchFuzzy(e entry, folded []byte) (edits int, skipTo []byte) {
 	return 1, nil
 }
 
+// pastCompletions returns the key after the entries that begin like e and are longer than the prefix, or nil if e is
+// not one of them. In a tier that is too light, only a whole word can still rank.
+func (s *search) pastCompletions(e entry) []byte {
+	folded, end := e.folded(), 0
+	for range s.runes {
+		r, n := utf8.DecodeRune(folded[end:])
+		if end += n; r == utf8.RuneError {
+			return nil
+		}
+	}
+	if end == len(folded) {
+		return nil
+	}
+	return after(e[:1+end])
+}
+
+// isWholeWord reports whether a matching text outranks all completions. As in Redis, it has the length of the prefix,
+// and its first half is that of the folded prefix.
+func (s *search) isWholeWord(text []byte) bool {
+	if utf8.RuneCount(text) != len(s.runes) {
+		return false
+	}
+	half := (len(s.runes) + 1) / 2
+	return slices.Equal(bytes.Runes(text)[:half], s.runes[:half])
+}
+
 // offer lowers a score for each edit, and with the length that the entry adds. The roundings are those of Redis.
-func (s *search) offer(e entry, score float32, edits int) {
-	text, _ := e.split()
+func (s *search) offer(e entry, edits int) {
+	text, score, _ := e.parts()
+	if s.isWholeWord(text) {
+		score = math.MaxInt32
+	}
 	added := math.Abs(float64(utf8.RuneCount(text) - s.length))
 	if edits > 0 {
 		score = float32(float64(score) * math.Exp(-2*float64(edits)))

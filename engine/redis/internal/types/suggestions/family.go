@@ -3,7 +3,7 @@
 // Package suggestions implements the auto-complete dictionaries of the FT.SUG commands.
 //
 // A dictionary is an ordered tree in the arena (dictionary.go), guarded by the shard lock of its key. Its entries are
-// grouped by the magnitude of their scores, so a search (complete.go) ends at the first group that is too light.
+// grouped by the magnitude of their scores, so a search (complete.go) skips the completions in groups that are too light.
 package suggestions
 
 import (

@@ -3,7 +3,6 @@
 package suggestions
 
 import (
-	"bytes"
 	"math"
 	"strconv"
 
@@ -14,8 +13,8 @@ import (
 	"github.com/cachesrv/cachesrv/engine/redis/rdb"
 )
 
-// A value is the number of entries, and for each its text, its score and, from version 1, its payload. Strings end with
-// a zero byte.
+// A value is the number of entries, and for each its text, its score and, from version 1, its payload. Strings have one
+// more byte, which after a payload of Redis is arbitrary.
 var module = rdb.ModuleType{Name: "trietype0", Version: 1}
 
 func save(c *command.Context, w *rdb.Writer, it core.Item) {
@@ -41,7 +40,8 @@ func decode(f *rdb.Reader, add func(entry)) {
 		text = append(text[:0], textOf(f.Bytes())...)
 		score := f.Double()
 		if f.Module.Version > 0 {
-			payload = bytes.TrimSuffix(f.Bytes(), []byte{0})
+			payload = f.Bytes()
+			payload = payload[:max(len(payload)-1, 0)]
 		}
 		if len(text) == 0 || len(text) > 4*maxTextRunes || math.IsNaN(score) || len(payload) > core.MaxValue {
 			f.Fail("a suggestion is invalid")
