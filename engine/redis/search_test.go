@@ -39,7 +39,9 @@ func redisIndexFile(version int, fields ...any) []byte {
 
 func TestIndexesOfRedisSnapshots(t *testing.T) {
 	const usual = 0x53 // the flags of an index without options
-	shapes := []any{"shapes", usual, 1, "s", 0, 32, 0, -1, 0, "HASH", 1, "", 0, 0, 0, 0, 1.0, 0, 0, 0, 0}
+	shapes := func(language int) []any {
+		return []any{"shapes", usual | 256, 1, "s", 0, 32, 0, -1, 0, "HASH", 1, "", 0, 0, 0, 0, 1.0, language, 0, 1, "word", 1, "group", 0, 0}
+	}
 	items := []any{"items", usual | 8, 3,
 		"name", 1, "title", 1, 1 | 2, 0, 0, 2.0,
 		"kind", 0, 8, 0, -1, 1, ";",
@@ -52,11 +54,19 @@ func TestIndexesOfRedisSnapshots(t *testing.T) {
 		}
 		return r.client()
 	}
-	got, want := load(26, append(append([]any{2}, shapes...), items...)...), newRig(t, core.Options{}).client()
+	got, want := load(26, append(append([]any{2}, shapes(99)...), items...)...), newRig(t, core.Options{}).client()
 	want.must(strings.Fields("FT.CREATE items PREFIX 1 item: STOPWORDS 1 stop SCHEMA title AS name TEXT WEIGHT 2 NOSTEM SORTABLE " +
 		"kind TAG SEPARATOR ; CASESENSITIVE v VECTOR HNSW 12 TYPE FLOAT32 DIM 1 DISTANCE_METRIC COSINE M 8 EF_CONSTRUCTION 100 EF_RUNTIME 20")...)
 	got.want(want.must("FT.INFO", "items"), "FT.INFO", "alias")
 	got.want("*1\r\n"+bulk("items"), "FT._LIST")
+
+	for number, language := range map[int]string{9: "german", 11: "hindi"} {
+		got = load(26, append([]any{1}, shapes(number)...)...)
+		got.want("*2\r\n"+bulk("word")+"*1\r\n"+bulk("group"), "FT.SYNDUMP", "shapes")
+		if info := got.must("FT.INFO", "shapes"); !strings.Contains(info, language) || !strings.Contains(info, "FLAT") {
+			t.Errorf("an index in %s loads as %q", language, info)
+		}
+	}
 
 	// A record that cannot be understood must not keep the keys from loading.
 	for n := range items {
