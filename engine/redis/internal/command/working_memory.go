@@ -64,12 +64,13 @@ func (c *Context) AwaitTurn() error {
 }
 
 // ReserveDraft is Reserve for a temporary structure in the store's arena. Until the caller has freed it and called
-// done, n bytes do not count toward maxmemory, so that other clients' writes do not evict data for it.
+// done, its bytes do not count toward maxmemory, so that other clients' writes do not evict data for it.
 func (c *Context) ReserveDraft(n int64) (done func(), err error) {
 	if err := c.Reserve(n); err != nil || n < budget.Free {
 		return func() {}, err
 	}
 	store := c.Server.Store
+	n = min(n, store.MaxMemory()/4) // n is only a bound, and writers may exceed the limit by what the draft does not use
 	store.AddForeign(-n)
 	return func() { store.AddForeign(n) }, nil
 }
