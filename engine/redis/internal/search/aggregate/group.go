@@ -2,10 +2,15 @@
 
 package aggregate
 
-import "github.com/cachesrv/cachesrv/engine/redis/internal/search/expr"
+import (
+	"slices"
+
+	"github.com/cachesrv/cachesrv/engine/redis/internal/search/expr"
+)
 
 type group struct {
 	values []expr.Value
+	extra  []string
 	states []accumulator
 	bytes  int
 }
@@ -102,8 +107,13 @@ func (g *grouping) newGroup() (one *group, bytes int) {
 		one.values[i] = *g.selected(i)
 		one.values[i].Kind = max(one.values[i].Kind, expr.Null)
 	}
+	for pair := range slices.Chunk(g.row.Extra, 2) {
+		if slices.Contains(g.Labels, pair[0]) {
+			one.extra, bytes = append(one.extra, pair...), bytes+32+len(pair[1])
+		}
+	}
 	g.groups = append(g.groups, one)
-	return one, bytesOf(one.values) + accumulatorBytes*(2+len(g.Reducers))
+	return one, bytes + bytesOf(one.values) + accumulatorBytes*(2+len(g.Reducers))
 }
 
 // accumulate adds the row to the selected group. It fails only for a run that has exceeded its limit.
@@ -134,7 +144,7 @@ func (g *grouping) next() *Row {
 	}
 	one := g.groups[0]
 	g.groups[0], g.groups = nil, g.groups[1:]
-	g.out.Values = append(g.out.Values[:0], one.values...)
+	g.out.Values, g.out.Extra = append(g.out.Values[:0], one.values...), one.extra
 	for i := range g.Reducers {
 		if state := &one.states[i]; g.phase == partial {
 			g.out.Values = append(g.out.Values, state.state())

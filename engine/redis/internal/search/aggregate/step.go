@@ -30,6 +30,7 @@ type Step struct {
 	Keys          []SortKey
 	By            []int // a row in which one of these columns is a list counts toward the group of each element
 	Reducers      []Reducer
+	Labels        []string // the properties in Extra that a group takes from its first row
 
 	phase phase
 }

@@ -5,6 +5,7 @@ package ft
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -24,14 +25,18 @@ type aggregation struct {
 	shardCursor int64 // and will fetch its rows from a cursor with this ID
 
 	steps   []aggregate.Step
-	columns []string        // of the rows after the steps so far
-	arrays  map[string]bool // the columns that a reply shows with all matches of their path, which are in Row.Extra
+	columns []string // of the rows after the steps so far
 
-	indexed []indexedInput
-	fields  []int           // whose values the hits carry
-	stored  map[int]locator // by column, the inputs that are read from the keys
-	inArray map[int]string  // the names of those whose matches are all loaded
-	width   int             // of the rows that enter the pipeline
+	// arrays has the columns that hold the first match of a path, from dialect 3 on. If true, a reply shows all matches
+	// instead, which are in Row.Extra.
+	arrays map[string]bool
+
+	indexed   []indexedInput
+	fields    []int           // whose values the hits carry
+	stored    map[int]locator // by column, the inputs that are read from the keys
+	inArray   map[int]string  // the names of those whose matches are all loaded
+	labelOnly map[int]bool    // those of them whose value comes with the hit
+	width     int             // of the rows that enter the pipeline
 
 	loadAll    bool
 	grouped    bool
@@ -79,8 +84,11 @@ func (g *aggregation) load(source, name string, exact bool) int {
 		g.indexed = append(g.indexed, indexedInput{column, len(g.plan.Distances) + len(g.fields)})
 		g.fields = append(g.fields, field)
 	default:
-		if g.stored[column] = at; exact && def.JSON && g.options.Dialect >= 3 {
-			g.inArray[column], g.arrays[name] = name, true
+		g.stored[column] = at
+	}
+	if def.JSON && g.options.Dialect >= 3 && !at.key {
+		if g.arrays[name] = exact; exact {
+			g.inArray[column] = name
 		}
 	}
 	return column
@@ -114,10 +122,13 @@ func (g *aggregation) build(steps []step) error {
 	if g.scored {
 		g.indexed = append(g.indexed, indexedInput{g.addInput(scoreProperty), hitScore})
 	}
+	steps = withoutEmptySorts(steps)
 	for i := range steps {
-		// The two are one step in Redis, where the later of MAX and LIMIT decides.
+		// The two are one step in Redis, where the later of MAX and LIMIT decides, unless LIMIT wants no rows.
 		if i+1 < len(steps) && steps[i].name == "LIMIT" && steps[i+1].name == "SORTBY" {
-			steps[i].count = cmp.Or(steps[i+1].count, steps[i].count)
+			if steps[i+1].hasMax && steps[i].count > 0 {
+				steps[i].count = cmp.Or(steps[i+1].count, defaultSorted)
+			}
 			steps[i], steps[i+1] = steps[i+1], steps[i]
 		}
 		if err := g.addStep(&steps[i], steps[i+1:]); err != nil {
@@ -125,6 +136,20 @@ func (g *aggregation) build(steps []step) error {
 		}
 	}
 	return nil
+}
+
+// withoutEmptySorts reduces each SORTBY without properties to its MAX, unless a LIMIT overrides that.
+func withoutEmptySorts(steps []step) []step {
+	kept := steps[:0]
+	for i, s := range steps {
+		switch {
+		case s.name != "SORTBY" || len(s.properties) > 0:
+			kept = append(kept, s)
+		case s.count > 0 && (i+1 == len(steps) || steps[i+1].name != "LIMIT"):
+			kept = append(kept, step{name: "LIMIT", count: s.count})
+		}
+	}
+	return kept
 }
 
 func (g *aggregation) addStep(s *step, later []step) error {
@@ -228,8 +253,44 @@ func (g *aggregation) addGroup(s *step) (err error) {
 		}
 		next.Reducers, names = append(next.Reducers, red.Reducer), append(names, red.as)
 	}
+	next.Labels = g.labelGroups(s.properties)
 	g.steps, g.columns, g.grouped = append(g.steps, next), names, true
 	return err
+}
+
+// labelGroups returns the properties of a GROUPBY that a reply shows with all matches, and has only those loaded so.
+// As in Redis, the first match selects the group, whose first document supplies the others.
+func (g *aggregation) labelGroups(properties []string) (labels []string) {
+	for _, name := range properties {
+		if shown, isPath := g.arrays[name]; shown || isPath && g.loadMatches(name) {
+			labels = append(labels, name)
+		}
+	}
+	if !g.grouped {
+		maps.DeleteFunc(g.inArray, func(_ int, name string) bool { return !slices.Contains(labels, name) })
+	}
+	clear(g.arrays)
+	for _, name := range labels {
+		g.arrays[name] = true
+	}
+	return labels
+}
+
+// loadMatches adds all matches to the column of a field, and reports whether it has. A sortable field with a single match
+// stays a plain value, as in Redis, so that its keys need not be read.
+func (g *aggregation) loadMatches(name string) bool {
+	def, at, column := g.entry.def, g.entry.locate(name), slices.Index(g.columns, name)
+	if field := def.Find(name); field < 0 || at.path == nil || def.Fields[field].Has(index.Sortable) && at.path.IsStatic() {
+		return false
+	}
+	if _, stored := g.stored[column]; !stored {
+		if g.labelOnly == nil {
+			g.labelOnly = map[int]bool{}
+		}
+		g.stored[column], g.labelOnly[column] = at, true
+	}
+	g.inArray[column] = name
+	return true
 }
 
 // blocks reports whether the aggregation sorts or groups.

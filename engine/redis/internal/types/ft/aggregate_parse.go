@@ -22,6 +22,7 @@ type step struct {
 	reducers   []reducer
 
 	offset, count int // LIMIT; count is also the MAX of SORTBY
+	hasMax        bool
 }
 
 // reducer is one REDUCE as it was written.
@@ -108,7 +109,7 @@ func parseStep(a *arguments, name string) step {
 				s.descending = append(s.descending, !a.take("ASC") && a.take("DESC"))
 			}
 		})
-		if a.take("MAX") {
+		if s.hasMax = a.take("MAX"); s.hasMax {
 			s.count = a.integer(0)
 		}
 	case "GROUPBY":

@@ -262,11 +262,11 @@ func (f *hitFeed) readColumns(src *source, row *aggregate.Row, columns []int) er
 		if column == aggregate.Everything {
 			row.Extra = append(row.Extra, src.everything(g.options.Dialect >= 3)...)
 			size = row.Bytes()
-		} else {
+		} else if !g.labelOnly[column] {
 			row.Values[column] = src.value(g.stored[column])
 			size += row.Values[column].Bytes()
 		}
-		if name, ok := g.inArray[column]; ok && !g.grouped && row.Values[column].Kind != expr.Absent {
+		if name, ok := g.inArray[column]; ok && row.Values[column].Kind != expr.Absent {
 			all, err := src.content(g.stored[column], true, f.Server.MaxReply)
 			if err != nil {
 				return err

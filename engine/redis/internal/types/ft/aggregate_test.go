@@ -35,6 +35,11 @@ func TestSortsAndLimits(t *testing.T) {
 		FT.AGGREGATE i * LOAD 1 @n SORTBY 2 @odd DESC LIMIT 0 2 => [50 [n 49 odd 1] [n 47 odd 1]]
 		FT.AGGREGATE i * LOAD 1 @n SORTBY 4 @odd DESC @odd ASC LIMIT 0 2 => [50 [n 1 odd 1] [n 3 odd 1]]
 		FT.AGGREGATE i * SORTBY 1 @n LIMIT 0 0 => [50]
+		FT.AGGREGATE i * LIMIT 0 0 SORTBY 1 @n MAX 2 => [50]
+		FT.AGGREGATE i * LIMIT 0 1 SORTBY 1 @n MAX 0 GROUPBY 0 REDUCE COUNT 0 AS rows => [1 [rows 10]]
+		FT.AGGREGATE i @n<=11 DIALECT 2 SORTBY 0 => [11 [] [] [] [] [] [] [] [] [] [] []]
+		FT.AGGREGATE i * SORTBY 0 MAX 2 => [50 [] []]
+		FT.AGGREGATE i * SORTBY 0 MAX 2 LIMIT 0 3 => [50 [] [] []]
 		FT.AGGREGATE i ´-@n:[2 2]´ LOAD 1 @n LIMIT 1 1 => [49 [n 3]]
 		FT.AGGREGATE i * LOAD 1 @n LIMIT 1 1 WITHOUTCOUNT => [1 [n 2]]
 		FT.AGGREGATE i * LOAD 1 @body APPLY @n AS body LIMIT 0 1 => [50 [body 1 n 1]]
@@ -47,6 +52,22 @@ func TestLoadReturnsAllMatchesInDialect3(t *testing.T) {
 		FT.AGGREGATE j * LOAD 1 @n => [3 [n 3] [n 2] []]
 		FT.AGGREGATE j * LOAD 1 @n APPLY @n*2 AS twice SORTBY 1 @n MAX 2 DIALECT 3 => [3 [n [2,9] twice 4] [n [3,1] twice 6]]
 		FT.AGGREGATE j * LOAD 1 @n APPLY @n+1 AS n LIMIT 0 1 DIALECT 3 => [3 [n 4]]`)
+}
+
+func TestGroupsShowAllMatchesInDialect3(t *testing.T) {
+	newClient(t, "CONFIG SET search-timeout 0",
+		"FT.CREATE j ON JSON SCHEMA $.n[*] AS n NUMERIC $.t[*] AS t TEXT $.t[*] AS sorted TAG SORTABLE $.k AS k TAG SORTABLE",
+		`JSON.SET a $ {"n":[3,1],"t":["x","y"],"k":"p"}`, `JSON.SET b $ {"n":[3,9],"t":["z"],"k":"p"}`, `JSON.SET c $ {}`).script(`
+		FT.AGGREGATE j * GROUPBY 1 @n REDUCE COUNT 0 AS c => [2 [n 3 c 2] [n nil c 1]]
+		FT.AGGREGATE j * GROUPBY 1 @n REDUCE COUNT 0 AS c DIALECT 3 => [2 [n [3,1] c 2] [n nil c 1]]
+		FT.AGGREGATE j @k:{p} GROUPBY 3 @t @sorted @k DIALECT 3 => [2 [t ["x","y"] sorted ["x","y"] k p] [t ["z"] sorted ["z"] k p]]
+		FT.AGGREGATE j @k:{p} LOAD 2 @n @t GROUPBY 1 @n REDUCE MAX 1 @n AS t APPLY @n*2 AS d DIALECT 3 => [1 [n [3,1] t 3 d 6]]
+		FT.AGGREGATE j @k:{p} GROUPBY 2 @n @t GROUPBY 1 @t SORTBY 2 @t DESC DIALECT 3 => [2 [t ["z"]] [t ["x","y"]]]
+		FT.AGGREGATE j @k:{p} LOAD 1 @n APPLY @n+1 AS n GROUPBY 1 @n DIALECT 3 => [1 [n 4]]`)
+}
+
+func TestResultsHaveEachNameOnce(t *testing.T) {
+	newPages(t, 1).script("FT.SEARCH i * RETURN 8 n n body AS n n AS m => [1 k1 [n 1 m 1]]")
 }
 
 func TestTimeoutsShortenPagesButLoseNoRow(t *testing.T) {
