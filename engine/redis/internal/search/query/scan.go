@@ -173,7 +173,7 @@ func (p *parser) lookUp(name string) string {
 
 func (p *parser) wordOrParameter() string {
 	if p.byteAt(0) == '$' {
-		return p.parameter()
+		return text.Unescape(p.parameter())
 	}
 	return p.word()
 }

@@ -63,6 +63,17 @@ func parseOutputs(a *arguments) []output {
 	return list
 }
 
+// distinctOutputs keeps the first output of each name, because a result is a map.
+func distinctOutputs(list []output) []output {
+	kept, seen := list[:0], map[string]bool{}
+	for _, o := range list {
+		if !seen[o.name] {
+			kept, seen[o.name] = append(kept, o), true
+		}
+	}
+	return kept
+}
+
 func (r *request) parseSearch(e *entry, words [][]byte) (*search, error) {
 	a := newArguments(words)
 	s := &search{queryArguments: r.beginQuery(a, words), count: 10, page: pages.Get().(*page)}
@@ -102,7 +113,7 @@ func (s *search) parseOption(a *arguments, option string) {
 	case "LIMIT":
 		s.offset, s.count = a.integer(0), a.integer(0)
 	case "RETURN":
-		s.returns = parseOutputs(a)
+		s.returns = distinctOutputs(parseOutputs(a))
 		s.noContent = s.noContent || len(s.returns) == 0
 	case "SORTBY":
 		s.sortBy = property(a.text())
@@ -112,7 +123,9 @@ func (s *search) parseOption(a *arguments, option string) {
 	case "SUMMARIZE":
 		s.marks.parseSummarize(a)
 	case "FILTER":
-		s.addFilter(a, &query.Node{Kind: query.Range, Field: a.text(), Min: parseBound(a, 1), Max: parseBound(a, -1)})
+		n := &query.Node{Kind: query.Range, Field: a.text()}
+		n.Min, n.Max = query.Between(parseBound(a), parseBound(a))
+		s.addFilter(a, n)
 	case "GEOFILTER":
 		n := &query.Node{Kind: query.Radius, Field: a.text()}
 		n.Circle = query.Circle{Lon: a.float(-180, 180), Lat: a.float(-90, 90), Meters: a.float(0, math.MaxFloat32)}
@@ -129,17 +142,14 @@ func (s *search) addFilter(a *arguments, n *query.Node) {
 	}
 }
 
-// parseBound reads one end of a FILTER. After ( it is exclusive, and is moved in the direction of inside.
-func parseBound(a *arguments, inside int) float64 {
+// parseBound reads one end of a FILTER. After ( it is exclusive.
+func parseBound(a *arguments) query.Bound {
 	word, exclusive := strings.CutPrefix(a.text(), "(")
 	f, ok := parseNumber([]byte(word))
 	if !ok {
 		a.invalid("a number")
 	}
-	if exclusive {
-		return math.Nextafter(f, math.Inf(inside))
-	}
-	return f
+	return query.Bound{Value: f, Exclusive: exclusive}
 }
 
 // resolve finds the properties that the search sorts by and returns.

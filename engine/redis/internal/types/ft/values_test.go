@@ -1,0 +1,21 @@
+// Tests of unusual values in queries and documents.
+
+package ft_test
+
+import "testing"
+
+func TestNothingLiesBeyondInfinity(t *testing.T) {
+	newClient(t, "CONFIG SET search-timeout 0", "CONFIG SET search-default-dialect 2", "FT.CREATE i SCHEMA n NUMERIC t TAG",
+		"HSET low n -inf t x", "HSET one n 1 t x", "HSET high n inf t x").script(`
+		FT.SEARCH i * NOCONTENT FILTER n (inf inf => [0]
+		FT.SEARCH i @t:{x} NOCONTENT FILTER n -inf (-inf => [0]
+		FT.SEARCH i * NOCONTENT FILTER n (-inf (inf => [1 one]
+		FT.SEARCH i * NOCONTENT FILTER n inf inf => [1 high]`)
+}
+
+func TestParametersOfWordsAreUnescaped(t *testing.T) {
+	newClient(t, "CONFIG SET search-timeout 0", "CONFIG SET search-default-dialect 2", "FT.CREATE i SCHEMA t TEXT", `HSET k t gpt\-4o`).script(`
+		FT.SEARCH i $w NOCONTENT PARAMS 2 w gpt\-4o => [1 k]
+		FT.SEARCH i $w NOCONTENT PARAMS 2 w gpt-4o => [1 k]
+		FT.SEARCH i $w* NOCONTENT PARAMS 2 w gpt\-4 => [1 k]`)
+}
