@@ -95,7 +95,7 @@ func (c column) fill(source dataset.Cache, uses ...dataset.Mechanism) *dataset.D
 		o.Ballast = ballast
 	}
 	if c.db != 0 {
-		o.Refused = map[string]string{"indexes": "db != 0", "aliases": "index"}
+		o.Refused = map[string]string{"indexes": "db != 0", "aliases": "index", "synonyms": "db != 0", "dictionaries": "database 0"}
 	}
 	return dataset.New(c.T, source, o)
 }
