@@ -105,7 +105,7 @@ func (c *client) NeedRoom(n int64) error {
 		}
 		return command.ErrOOM
 	}
-	if c.overdrawn && n <= overdraft {
+	if c.overdrawn && n <= overdraft || c.tier.HasRoom(n) {
 		return nil
 	}
 	c.short = n
@@ -120,6 +120,7 @@ func (c *client) withRoom(cmd *command.Row) (err error) {
 		if c.evictInQuotas(cmd); !c.fit(c.short) {
 			break
 		}
+		c.tier.MadeRoom(max(c.short, 1))
 		if err = c.execute(cmd); err != errRoom {
 			return err
 		}

@@ -272,3 +272,33 @@ func TestColdReadsKeepTheirWorkingMemory(t *testing.T) {
 		t.Errorf("%d reads", reads)
 	}
 }
+
+// Making room for the result moves the sources back to disk.
+func TestWriteWhoseColdSourcesExceedTheLimit(t *testing.T) {
+	const limit, keys, size = 2 << 20, 50, 60_000
+	useTier(t, vfs.OS)
+	r := newRig(t, core.Options{MaxMemory: limit})
+	r.warm = true
+	f, value := r.client(), strings.Repeat("x", size)
+	bitop, inter := []string{"BITOP", "OR", "bits"}, []string{"SINTERSTORE", "common"}
+	for i := range keys {
+		bitop, inter = append(bitop, fmt.Sprint("string", i)), append(inter, fmt.Sprint("set", i))
+		f.must("SET", fmt.Sprint("string", i), value)
+		f.must("SADD", fmt.Sprint("set", i), value)
+	}
+	f.must("SET", "large", strings.Repeat("x", limit*6/10))
+	for _, words := range [][]string{bitop, inter, {"COPY", "large", "copy"}} {
+		r.demoteAll()
+		before := r.store.TierStats().Reads
+		if reply := f.do(words...); !strings.HasPrefix(reply, ":") {
+			t.Errorf("%s: %q", words[0], reply)
+		}
+		if reads := r.store.TierStats().Reads - before; reads > 4*keys {
+			t.Errorf("%s took %d reads", words[0], reads)
+		}
+	}
+	f.want(bulk(value), "GET", "bits")
+	if reply := f.do("SETRANGE", "string0", fmt.Sprint(10*limit), "x"); !strings.HasPrefix(reply, "-OOM") {
+		t.Errorf("a value beyond the limit: %q", reply)
+	}
+}

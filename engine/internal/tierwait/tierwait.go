@@ -27,6 +27,7 @@ type Waiter struct {
 
 	reads, throttled bool // why the command has to wait
 	need             int
+	room             int64 // see MadeRoom
 
 	large     bool // see Large
 	suspended bool // by Suspend, since the last KeepsMemory
@@ -93,6 +94,17 @@ func (w *Waiter) MustThrottle(tx *core.Tx, grows bool, need int) bool {
 // Throttle makes the command wait for need bytes of room.
 func (w *Waiter) Throttle(need int) { w.throttled, w.need = true, need }
 
+// MadeRoom records that the current command's result of n bytes has room. Making it may have moved the command's own
+// values to disk, and they take that room again when it is repeated. It must then run beyond the limit, or never would.
+func (w *Waiter) MadeRoom(n int64) {
+	if w != nil {
+		w.room = n
+	}
+}
+
+// HasRoom reports whether MadeRoom covers n bytes. w may be nil, for both.
+func (w *Waiter) HasRoom(n int64) bool { return w != nil && w.room > 0 && n <= w.room }
+
 // Waits reports whether Suspend is due. w may be nil.
 func (w *Waiter) Waits() bool { return w != nil && (w.reads || w.throttled) }
 
@@ -132,7 +144,7 @@ func (w *Waiter) Begin(tx *core.Tx) { tx.Attach(w.fetch) }
 
 // End follows the command, and releases the fetched values after the last command that uses them.
 func (w *Waiter) End(tx *core.Tx) {
-	if w.stressed, w.throttles = false, 0; w.fetch == nil {
+	if w.stressed, w.throttles, w.room = false, 0, 0; w.fetch == nil {
 		w.large = false
 		return
 	}
