@@ -4,6 +4,7 @@ package generic
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"sync"
 
@@ -46,8 +47,8 @@ func cmdDUMP(c *command.Context) error {
 		return err
 	}
 	w := command.Writers.Get().(*rdb.Writer)
-	w.Out = c.W.Scratch[:0]
-	c.W.Scratch = nil // the values' own need
+	w.Out = slices.Grow(c.W.Scratch[:0], int(it.Bytes())) // growing in steps would leave four times as much garbage
+	c.W.Scratch = nil                                     // the values' own need
 	c.WritePayload(w, it)
 	c.Bulk(w.Out)
 	c.KeepScratch(w.Out)
