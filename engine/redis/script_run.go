@@ -348,7 +348,7 @@ func (r *runner) seal() {
 
 // run runs what is to run: under the locks of the declared keys if it is safe, proven to use no others, else with the store to itself.
 func (r *runner) run(safe bool) error {
-	if err := r.c.AwaitTurn(); err != nil {
+	if err := r.awaitTurn(); err != nil {
 		return err
 	}
 	if !safe {

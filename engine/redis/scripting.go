@@ -32,6 +32,8 @@ type scripting struct {
 	mu      sync.Mutex
 	running []*runner    // those that have run for a while
 	busy    atomic.Int32 // of them, those past the threshold
+
+	reserving atomic.Int32 // scripts that wait for working memory
 }
 
 func newScripting(e *Engine) *scripting {

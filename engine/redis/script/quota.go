@@ -31,7 +31,7 @@ type Slow interface{ Late() }
 
 const (
 	fuel       = 1000                   // jumps back and calls between two looks at the clock, some µs
-	lookEvery  = 5 * time.Millisecond   // between two looks at the heap
+	lookEvery  = 5 * time.Millisecond   // between two looks at the heap, which are closer in a script's first milliseconds
 	lookAfter  = time.Millisecond       // shorter scripts never look
 	slowBatch  = 200 * time.Microsecond // steps that took so long allocate much: the next look comes soon
 	bigBlock   = 64 << 10               // a library announces what it allocates from here on
@@ -62,6 +62,7 @@ type quota struct {
 	ran    time.Duration // at the last check
 	looked time.Duration // after began
 	base   int64         // the fewest bytes that the heap had at any look
+	early  int64         // announced before the first look, and so missing from the growth since
 	owed   int64         // announced since the last look
 	slack  int64         // up to here the heap may hold garbage above the limit before the next collection
 	late   bool          // Slow has been notified
@@ -74,7 +75,7 @@ type quota struct {
 func (q *quota) start(c *Call) {
 	q.limits, q.host, q.began = c.Limits, c.Host, c.Began
 	q.steps, q.ran, q.looked, q.base, q.owed, q.why = 0, 0, 0, 0, 0, 0
-	q.denied, q.late, q.slack = nil, false, 0
+	q.denied, q.late, q.slack, q.early = nil, false, 0, 0
 	if c.Host == nil {
 		q.began = q.now()
 	}
@@ -126,7 +127,7 @@ func (q *quota) checkAt(now time.Duration) {
 		if q.limits.Slow != nil {
 			q.limits.Slow.Late()
 		}
-	case ran-q.looked > lookEvery && q.looked > 0:
+	case ran-q.looked > min(lookEvery, q.looked/2) && q.looked > 0:
 		q.look(0)
 	}
 }
@@ -134,17 +135,22 @@ func (q *quota) checkAt(now time.Duration) {
 // look compares the heap with what it was. What others allocate meanwhile counts too, and so does garbage: only when the limit is
 // passed, which garbage alone could have done, is it collected and looked at again.
 func (q *quota) look(more int64) {
+	allocated := max(q.owed-more, 0)
 	q.looked, q.owed = max(q.now()-q.began, 1), 0
 	if q.limits.Memory <= 0 {
 		return
 	}
 	now := q.heap()
+	if q.base == 0 {
+		q.early = allocated
+	}
 	if q.base == 0 || now < q.base { // garbage from before the script, once collected, is no credit for it
 		q.base = now
 	}
-	if now-q.base+more <= q.slack || q.fits(now-q.base, more) {
+	if held := now - q.base + q.early; held+more <= q.slack || q.fits(held, more) {
 		return
 	}
+	q.early = 0          // it may have been garbage, for which no script is stopped
 	debug.FreeOSMemory() // and not just a collection: a budget may go by the resident size
 	if now = q.heap(); now < q.base {
 		q.base = now
@@ -195,9 +201,6 @@ func (q *quota) heap() int64 {
 
 // Room ends the script if n bytes more are too many. Who allocates much for one value calls it before.
 func (q *quota) Room(L *lua.Thread, n int) {
-	if n < bigBlock {
-		return
-	}
 	tooLarge := q.limits.Memory > 0 && int64(n) > q.limits.Memory
 	if tooLarge && q.why == 0 && !q.fits(0, int64(n)) {
 		q.why = stopMemory
