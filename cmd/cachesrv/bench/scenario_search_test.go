@@ -11,8 +11,8 @@ import (
 
 func TestSearchScenario(t *testing.T) {
 	t.Parallel() // servers of its own
-	bin := harness.Bin(t)
-	args := []string{"search", "--spawn", bin + "," + bin, "--documents", "400", "--duration", "1ms", "--rounds", "1"}
+	args := []string{"search", "redis://" + harness.Redis(t).Addr, "redis://" + harness.Redis(t).Addr,
+		"--documents", "400", "--duration", "1ms", "--rounds", "1"}
 	r := result(t, args...)
 	if len(r.Targets) != 2*(1+len(searchWorkloads)) {
 		t.Fatalf("the report has %d lines", len(r.Targets))
