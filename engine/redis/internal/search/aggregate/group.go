@@ -9,15 +9,17 @@ import (
 )
 
 type group struct {
-	values []expr.Value
-	extra  []string
-	states []accumulator
-	bytes  int
+	values  []expr.Value
+	extra   []string
+	states  []accumulator
+	bytes   int
+	labeled bool
 }
 
 type grouping struct {
 	*Step
 	p      *Pipeline
+	source Source
 	byKey  map[string]*group // nil once the input has ended
 	byText map[string]*group // instead, for a single column with a string
 	groups []*group          // in the order of their first rows
@@ -28,8 +30,8 @@ type grouping struct {
 	out      Row
 }
 
-func (p *Pipeline) group(from stage, s *Step) stage {
-	g := &grouping{Step: s, p: p, byKey: map[string]*group{}, byText: map[string]*group{}, elements: make([]int, len(s.By))}
+func (p *Pipeline) group(from stage, source Source, s *Step) stage {
+	g := &grouping{Step: s, p: p, source: source, byKey: map[string]*group{}, byText: map[string]*group{}, elements: make([]int, len(s.By))}
 	return func() (*Row, error) {
 		if g.byKey != nil {
 			if err := g.consume(from); err != nil {
@@ -107,20 +109,46 @@ func (g *grouping) newGroup() (one *group, bytes int) {
 		one.values[i] = *g.selected(i)
 		one.values[i].Kind = max(one.values[i].Kind, expr.Null)
 	}
-	for pair := range slices.Chunk(g.row.Extra, 2) {
-		if slices.Contains(g.Labels, pair[0]) {
-			one.extra, bytes = append(one.extra, pair...), bytes+32+len(pair[1])
-		}
-	}
 	g.groups = append(g.groups, one)
-	return one, bytes + bytesOf(one.values) + accumulatorBytes*(2+len(g.Reducers))
+	return one, bytesOf(one.values) + accumulatorBytes*(2+len(g.Reducers))
 }
 
-// accumulate adds the row to the selected group. It fails only for a run that has exceeded its limit.
+// label copies the row's labels to a group, unless the row's document has gone away.
+func (g *grouping) label(one *group) error {
+	row, extra := g.row, len(g.row.Extra)
+	defer func() { row.Extra = row.Extra[:extra] }() // the row may be loaded again
+	if len(g.Late) > 0 {
+		if found, err := g.source.Load(row, g.Late); err != nil || !found {
+			return err
+		}
+	}
+	for pair := range slices.Chunk(row.Extra, 2) {
+		if slices.Contains(g.Labels, pair[0]) {
+			one.extra = append(one.extra, pair...)
+			g.hold(one, 32+len(pair[1]))
+		}
+	}
+	one.labeled = true
+	return nil
+}
+
+func (g *grouping) hold(one *group, bytes int) {
+	one.bytes += bytes
+	g.p.Hold(bytes)
+}
+
+// accumulate adds the row to the selected group. After an error of the Source, it can be called again.
 func (g *grouping) accumulate() error {
 	found, added := g.find()
 	if found == nil {
 		return g.p.Fit(added)
+	}
+	if len(g.Labels) > 0 && !found.labeled {
+		g.hold(found, added)
+		added = 0
+		if err := g.label(found); err != nil {
+			return err
+		}
 	}
 	for i := range g.Reducers {
 		if g.phase == merging {
@@ -132,8 +160,7 @@ func (g *grouping) accumulate() error {
 			return g.p.Fit(added)
 		}
 	}
-	found.bytes += added
-	g.p.Hold(added)
+	g.hold(found, added)
 	return nil
 }
 

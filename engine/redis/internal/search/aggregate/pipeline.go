@@ -226,6 +226,10 @@ func (p *Pipeline) link(source Source, steps []Step) {
 		}
 	}
 	for i, s := range steps {
+		s.Late = slices.DeleteFunc(slices.Clone(s.Late), func(column int) bool { return !deferred[column] })
+		for _, column := range s.Late {
+			delete(deferred, column)
+		}
 		if slices.ContainsFunc(s.Reads, func(column int) bool { return deferred[column] }) {
 			loadFor(steps[i:])
 		}
@@ -238,7 +242,7 @@ func (p *Pipeline) link(source Source, steps []Step) {
 		case Sort:
 			add(p.sort(p.last, s.Keys, s.Count+min(len(deferred), 1)*SpareRows))
 		case Group:
-			add(p.group(p.last, &s))
+			add(p.group(p.last, source, &s))
 			clear(deferred)
 		case Limit:
 			if s.Offset > 0 {

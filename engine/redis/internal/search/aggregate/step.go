@@ -31,6 +31,7 @@ type Step struct {
 	By            []int // a row in which one of these columns is a list counts toward the group of each element
 	Reducers      []Reducer
 	Labels        []string // the properties in Extra that a group takes from its first row
+	Late          []int    // deferred columns whose loading only adds to those, and so is left out for the other rows
 
 	phase phase
 }

@@ -32,11 +32,11 @@ type aggregation struct {
 	arrays map[string]bool
 
 	indexed   []indexedInput
-	fields    []int           // whose values the hits carry
-	stored    map[int]locator // by column, the inputs that are read from the keys
-	inArray   map[int]string  // the names of those whose matches are all loaded
-	labelOnly map[int]bool    // those of them whose value comes with the hit
-	width     int             // of the rows that enter the pipeline
+	fields    []int                // whose values the hits carry
+	stored    map[int]locator      // by column, the inputs that are read from the keys
+	inArray   map[int]string       // the names of those whose matches are all loaded
+	labelOnly map[int]*index.Field // those of them whose value comes with the hit
+	width     int                  // of the rows that enter the pipeline
 
 	loadAll    bool
 	grouped    bool
@@ -253,16 +253,17 @@ func (g *aggregation) addGroup(s *step) (err error) {
 		}
 		next.Reducers, names = append(next.Reducers, red.Reducer), append(names, red.as)
 	}
-	next.Labels = g.labelGroups(s.properties)
+	g.labelGroups(&next, s.properties)
 	g.steps, g.columns, g.grouped = append(g.steps, next), names, true
 	return err
 }
 
-// labelGroups returns the properties of a GROUPBY that a reply shows with all matches, and has only those loaded so.
+// labelGroups finds the properties of a GROUPBY that a reply shows with all matches, and has only those loaded so.
 // As in Redis, the first match selects the group, whose first document supplies the others.
-func (g *aggregation) labelGroups(properties []string) (labels []string) {
+func (g *aggregation) labelGroups(group *aggregate.Step, properties []string) {
+	var labels []string
 	for _, name := range properties {
-		if shown, isPath := g.arrays[name]; shown || isPath && g.loadMatches(name) {
+		if shown, isPath := g.arrays[name]; shown || isPath && g.loadMatches(group, name) {
 			labels = append(labels, name)
 		}
 	}
@@ -273,21 +274,21 @@ func (g *aggregation) labelGroups(properties []string) (labels []string) {
 	for _, name := range labels {
 		g.arrays[name] = true
 	}
-	return labels
+	group.Labels = labels
 }
 
-// loadMatches adds all matches to the column of a field, and reports whether it has. A sortable field with a single match
-// stays a plain value, as in Redis, so that its keys need not be read.
-func (g *aggregation) loadMatches(name string) bool {
-	def, at, column := g.entry.def, g.entry.locate(name), slices.Index(g.columns, name)
-	if field := def.Find(name); field < 0 || at.path == nil || def.Fields[field].Has(index.Sortable) && at.path.IsStatic() {
+// loadMatches adds all matches to the column of a field, and reports whether it has.
+func (g *aggregation) loadMatches(group *aggregate.Step, name string) bool {
+	def, column := g.entry.def, slices.Index(g.columns, name)
+	field := def.Find(name)
+	if field < 0 {
 		return false
 	}
 	if _, stored := g.stored[column]; !stored {
 		if g.labelOnly == nil {
-			g.labelOnly = map[int]bool{}
+			g.labelOnly = map[int]*index.Field{}
 		}
-		g.stored[column], g.labelOnly[column] = at, true
+		g.stored[column], g.labelOnly[column], group.Late = g.entry.locate(name), &def.Fields[field], append(group.Late, column)
 	}
 	g.inArray[column] = name
 	return true

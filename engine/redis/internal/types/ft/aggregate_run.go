@@ -259,10 +259,14 @@ func (f *hitFeed) Load(row *aggregate.Row, columns []int) (bool, error) {
 func (f *hitFeed) readColumns(src *source, row *aggregate.Row, columns []int) error {
 	g, size := f.x.g, 0
 	for _, column := range columns {
+		field := g.labelOnly[column]
+		if field != nil && field.Has(index.Sortable) && src.isScalar(g.stored[column]) {
+			continue // as in Redis, it is shown as a plain value
+		}
 		if column == aggregate.Everything {
 			row.Extra = append(row.Extra, src.everything(g.options.Dialect >= 3)...)
 			size = row.Bytes()
-		} else if !g.labelOnly[column] {
+		} else if field == nil {
 			row.Values[column] = src.value(g.stored[column])
 			size += row.Values[column].Bytes()
 		}

@@ -56,11 +56,13 @@ func TestLoadReturnsAllMatchesInDialect3(t *testing.T) {
 
 func TestGroupsShowAllMatchesInDialect3(t *testing.T) {
 	newClient(t, "CONFIG SET search-timeout 0",
-		"FT.CREATE j ON JSON SCHEMA $.n[*] AS n NUMERIC $.t[*] AS t TEXT $.t[*] AS sorted TAG SORTABLE $.k AS k TAG SORTABLE",
+		"FT.CREATE j ON JSON SCHEMA $.n[*] AS n NUMERIC $.t[*] AS t TEXT $.t[*] AS sorted TAG SORTABLE $.k AS k TAG SORTABLE $.n AS list NUMERIC SORTABLE",
 		`JSON.SET a $ {"n":[3,1],"t":["x","y"],"k":"p"}`, `JSON.SET b $ {"n":[3,9],"t":["z"],"k":"p"}`, `JSON.SET c $ {}`).script(`
 		FT.AGGREGATE j * GROUPBY 1 @n REDUCE COUNT 0 AS c => [2 [n 3 c 2] [n nil c 1]]
 		FT.AGGREGATE j * GROUPBY 1 @n REDUCE COUNT 0 AS c DIALECT 3 => [2 [n [3,1] c 2] [n nil c 1]]
-		FT.AGGREGATE j @k:{p} GROUPBY 3 @t @sorted @k DIALECT 3 => [2 [t ["x","y"] sorted ["x","y"] k p] [t ["z"] sorted ["z"] k p]]
+		FT.AGGREGATE j @k:{p} GROUPBY 3 @t @sorted @k DIALECT 3 => [2 [t ["x","y"] sorted ["x","y"] k p] [t ["z"] sorted z k p]]
+		FT.AGGREGATE j @k:{p} GROUPBY 1 @list REDUCE SUM 1 @list AS s DIALECT 3 => [1 [list [[3,1]] s 6]]
+		FT.AGGREGATE j @k:{p} FILTER @list>0 GROUPBY 1 @list DIALECT 3 => [1 [list [[3,1]]]]
 		FT.AGGREGATE j @k:{p} LOAD 2 @n @t GROUPBY 1 @n REDUCE MAX 1 @n AS t APPLY @n*2 AS d DIALECT 3 => [1 [n [3,1] t 3 d 6]]
 		FT.AGGREGATE j @k:{p} GROUPBY 2 @n @t GROUPBY 1 @t SORTBY 2 @t DESC DIALECT 3 => [2 [t ["z"]] [t ["x","y"]]]
 		FT.AGGREGATE j @k:{p} LOAD 1 @n APPLY @n+1 AS n GROUPBY 1 @n DIALECT 3 => [1 [n 4]]`)

@@ -96,6 +96,12 @@ func (src *source) matches(l locator) ([]jsondoc.Value, error) {
 	return src.query.Select(l.path, src.top)
 }
 
+// isScalar reports whether a path selects a single value that is no container.
+func (src *source) isScalar(l locator) bool {
+	matches, err := src.matches(l)
+	return err == nil && len(matches) == 1 && !matches[0].IsContainer()
+}
+
 // value returns a hash field, or the first match of a path. A JSON container is returned as text.
 func (src *source) value(l locator) expr.Value {
 	if l.key {
