@@ -73,9 +73,9 @@ func (p *parser) comparison(n *Node) *Node {
 	case p.take("<="):
 		high = p.number()
 	case p.take(">"):
-		low = math.Nextafter(p.number(), high)
+		low, high = Between(Bound{p.number(), true}, Bound{Value: high})
 	case p.take("<"):
-		high = math.Nextafter(p.number(), low)
+		low, high = Between(Bound{Value: low}, Bound{p.number(), true})
 	case p.has("=="), p.has("!="):
 		negated = p.has("!")
 		p.at += 2
@@ -180,13 +180,13 @@ func (p *parser) relation(n *Node) bool {
 // numbers parses one number, the two of a range, or the three and the unit of a circle.
 func (p *parser) numbers(n *Node) {
 	n.Kind = Range
-	n.Min = p.bound(math.Inf(1))
+	low := p.bound()
 	if p.skipSpace(); p.has("]") && p.dialect > 1 {
-		n.Max = n.Min
+		n.Min, n.Max = Between(low, low)
 		return
 	}
 	p.take(",")
-	n.Max = p.bound(math.Inf(-1))
+	n.Min, n.Max = Between(low, p.bound())
 	if p.skipSpace(); p.has("]") {
 		return
 	}
@@ -200,12 +200,10 @@ func (p *parser) numbers(n *Node) {
 	n.Kind, n.Circle = Radius, Circle{n.Min, n.Max, radius * unit}
 }
 
-// bound reads one end of a range. After ( it is exclusive, and is moved toward the inside.
-func (p *parser) bound(inside float64) float64 {
-	if p.take("(") {
-		return math.Nextafter(p.number(), inside)
-	}
-	return p.number()
+// bound reads one end of a range. After ( it is exclusive.
+func (p *parser) bound() Bound {
+	exclusive := p.take("(")
+	return Bound{p.number(), exclusive}
 }
 
 func (p *parser) blob(what string) string {
