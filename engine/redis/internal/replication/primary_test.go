@@ -106,6 +106,16 @@ func TestIndexChangesAreFilteredOnlyInTransactions(t *testing.T) {
 	}
 }
 
+func TestWordListsAreFilteredForEarlierReleases(t *testing.T) {
+	table := command.NewTable([]command.Family{ft.DictionaryFamily()})
+	for foreign, want := range map[bool]command.Feature{false: command.FeatureWordLists, true: 0} {
+		s := streamFilter{table: table, foreign: foreign, allowed: command.AllFeatures &^ wordFeatures}
+		if got := s.scan([]byte(request("FT.DICTADD", "d", "word"))); got != want {
+			t.Errorf("foreign %v: got %b, want %b", foreign, got, want)
+		}
+	}
+}
+
 // FuzzStreamFilter checks that the result does not depend on where the stream is cut.
 func FuzzStreamFilter(f *testing.F) {
 	f.Add([]byte(request("XADD", "k", "IDMP", "p", "m")+request("RESTORE", "k", "0", "0123456789abc")), uint(7))

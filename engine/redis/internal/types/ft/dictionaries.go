@@ -194,11 +194,9 @@ func cmdDICTDUMP(r *request) error {
 	if err := r.ReserveReply(d.bytes); err != nil {
 		return err
 	}
-	r.outside(func() {
-		words := d.list()
-		slices.Sort(words)
-		r.replySet(words)
-	})
+	var words []string
+	r.outside(func() { words = slices.Sorted(slices.Values(d.list())) })
+	r.replySet(words)
 	return nil
 }
 
