@@ -15,8 +15,8 @@ import (
 
 // Limits of Redis, which would drop longer strings when it loads a dictionary.
 const (
-	maxTextBytes  = 512
-	maxTextRunes  = 255
+	maxTextBytes   = 512
+	maxTextRunes   = 255
 	maxPrefixRunes = 99
 )
 
