@@ -226,7 +226,9 @@ func TestIndexOfLargeColdHashes(t *testing.T) {
 	cold := r.store.Memory().Items
 	f.must(strings.Fields("FT.CREATE docs PREFIX 1 doc: SCHEMA t TEXT")...)
 	f.must("RENAME", "other", "doc:new")
-	eventually(t, "both are indexed", func() bool { return strings.HasPrefix(f.must("FT.SEARCH", "docs", "word", "NOCONTENT"), "*3\r\n:2\r\n") })
+	eventually(t, "both are indexed", func() bool {
+		return strings.HasPrefix(f.must("FT.SEARCH", "docs", "word", "NOCONTENT"), "*3\r\n:2\r\n")
+	})
 	f.want("*3\r\n:1\r\n"+bulk("doc:new")+"*2\r\n"+bulk("t")+bulk(text+"moved"), "FT.SEARCH", "docs", "moved")
 	eventually(t, "the copies are freed", func() bool { return r.store.Memory().Items < cold+int64(len(text)) })
 }
