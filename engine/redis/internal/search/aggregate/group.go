@@ -77,6 +77,9 @@ func (g *grouping) selected(i int) *expr.Value {
 	if len(v.List) > 0 {
 		return &v.List[g.elements[i]]
 	}
+	if v.Kind == expr.List { // an empty one counts as a missing value
+		return &absent
+	}
 	return v
 }
 

@@ -68,6 +68,10 @@ func TestGroupsShowAllMatchesInDialect3(t *testing.T) {
 		FT.AGGREGATE j @k:{p} LOAD 1 @n APPLY @n+1 AS n GROUPBY 1 @n DIALECT 3 => [1 [n 4]]`)
 }
 
+func TestAnEmptyListIsGroupedAsNull(t *testing.T) {
+	newPages(t, 2).script("FT.AGGREGATE i * APPLY split(',') AS parts GROUPBY 1 @parts REDUCE COUNT 0 AS rows => [1 [parts nil rows 2]]")
+}
+
 func TestResultsHaveEachNameOnce(t *testing.T) {
 	newPages(t, 1).script("FT.SEARCH i * RETURN 8 n n body AS n n AS m => [1 k1 [n 1 m 1]]")
 }
