@@ -29,6 +29,10 @@ const (
 	hybridDistance = "__hybrid_distance"
 )
 
+// unscoredTagsOption makes the tags of an FT.SEARCH only filter, as they do in the text query of FT.HYBRID. It is sent
+// only for a query with tags, because the shards of earlier releases refuse it.
+const unscoredTagsOption = "_UNSCOREDTAGS"
+
 // FT.HYBRID index SEARCH query [option …] VSIM @field vector [option …] [COMBINE …] [step …]
 func cmdHYBRID(r *request) error {
 	return r.runQuery(func(e *entry) error {
@@ -39,7 +43,11 @@ func cmdHYBRID(r *request) error {
 		if err := h.check(e.def); err != nil {
 			return err
 		}
-		byText, err := r.subquery(e, h, h.text, "WITHSCORES", "SCORER", h.scorerName)
+		options := []string{"WITHSCORES", "SCORER", h.scorerName}
+		if h.unscoredTags {
+			options = append(options, unscoredTagsOption)
+		}
+		byText, err := r.subquery(e, h, h.text, options...)
 		if err != nil {
 			return err
 		}
@@ -74,13 +82,16 @@ func (h *hybrid) check(def *index.Definition) error {
 			return fmt.Errorf("No such parameter `%.64s`", name) //nolint:staticcheck // wire text
 		}
 	}
-	for _, source := range []string{h.text, h.filter} {
+	for i, source := range []string{h.text, h.filter} {
 		root, err := query.Parse(source, h.options.Dialect, h.params)
 		if err != nil {
 			return err
 		}
 		if root != nil && hasVector(root) {
 			return errors.New("the text query and the filter of FT.HYBRID cannot have vector clauses")
+		}
+		if i == 0 && root != nil {
+			h.unscoredTags = unscoreTags(root)
 		}
 	}
 	names := slices.DeleteFunc([]string{keyProperty, h.textAs, h.vectorAs, h.combinedAs}, func(name string) bool { return name == "" })
@@ -94,6 +105,18 @@ func (h *hybrid) check(def *index.Definition) error {
 
 func hasVector(n *query.Node) bool {
 	return n.Vector != nil || slices.ContainsFunc(n.Children, hasVector)
+}
+
+// unscoreTags gives all tag clauses the weight 0, and reports whether there are any.
+func unscoreTags(n *query.Node) (found bool) {
+	if n.Kind == query.Tags {
+		n.Weight = 0
+		return true
+	}
+	for _, child := range n.Children {
+		found = unscoreTags(child) || found
+	}
+	return found
 }
 
 // vectorQuery returns the second query in the syntax of FT.SEARCH.
@@ -299,9 +322,11 @@ func (r *request) aggregateFused(e *entry, h *hybrid, list []*fused) (t table, e
 	return t, err
 }
 
-// hides reports whether the reply leaves out a column that steps can use: with LOAD, the key and the combined score.
+// hides reports whether the reply leaves out a column that steps can use: with LOAD, the key and the combined score,
+// and the latter also if it has another name.
 func (h *hybrid) hides(name string) bool {
-	return (name == keyProperty || name == scoreProperty && name != h.combinedAs) && (h.loadAll || len(h.loads) > 0) &&
+	loads := h.loadAll || len(h.loads) > 0
+	return (name == keyProperty && loads || name == scoreProperty && name != h.combinedAs && (loads || h.combinedAs != "")) &&
 		!slices.ContainsFunc(h.loads, func(o output) bool { return o.name == name }) &&
 		!slices.ContainsFunc(h.steps, func(s step) bool { return s.name == "GROUPBY" })
 }

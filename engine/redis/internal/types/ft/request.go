@@ -81,6 +81,8 @@ type queryArguments struct {
 	parsing         time.Duration
 	plan            *index.Plan
 	run             *index.Matches // on this node, once it has started
+
+	unscoredTags bool // see unscoredTagsOption
 }
 
 // beginQuery reads the query's text, and sets the defaults of its options.
@@ -125,7 +127,9 @@ func (q *queryArguments) parseOption(a *arguments, option string) {
 	case "FORMAT":
 		a.choice("STRING")
 	case "WITHCOUNT", "WITHOUTCOUNT", "ALLSHARDS", "CONSISTENT": // FT.SEARCH always counts, on all shards
-	case "SOMESHARDS", "EXPANDER":
+	case "EXPANDER": // both stand for the only expansion: by stems, sounds and synonyms
+		a.choice("DEFAULT", "SYNONYM")
+	case "SOMESHARDS":
 		a.fail(unsupported(option))
 	default:
 		a.fail(errArgument(option))
@@ -157,6 +161,9 @@ func (q *queryArguments) compile(def *index.Definition) error {
 	root, err := query.Parse(q.text, q.options.Dialect, q.params)
 	if err != nil {
 		return err
+	}
+	if root != nil && q.unscoredTags {
+		unscoreTags(root)
 	}
 	if root != nil && len(q.filters) > 0 {
 		filtered := &root

@@ -108,6 +108,8 @@ func (s *search) parseOption(a *arguments, option string) {
 		s.explained = true
 	case "WITHPAYLOADS":
 		s.payloads = true
+	case unscoredTagsOption:
+		s.unscoredTags = true
 	case "WITHSORTKEYS":
 		s.sortKeys = true
 	case "LIMIT":

@@ -24,6 +24,12 @@ func TestValuesOfAFieldAreAHundredWordsApart(t *testing.T) {
 		FT.SEARCH j ´red green´ NOCONTENT SLOP 99 => [1 k]`)
 }
 
+func TestExpanders(t *testing.T) {
+	newClient(t, "CONFIG SET search-timeout 0", "FT.CREATE i SCHEMA t TEXT", "FT.SYNUPDATE i g boy child", "HSET k t boy").script(`
+		FT.SEARCH i child NOCONTENT EXPANDER SYNONYM => [1 k]
+		FT.SEARCH i child NOCONTENT EXPANDER other => -ERR bad arguments for EXPANDER…`)
+}
+
 func TestParametersOfWordsAreUnescaped(t *testing.T) {
 	newClient(t, "CONFIG SET search-timeout 0", "CONFIG SET search-default-dialect 2", "FT.CREATE i SCHEMA t TEXT", `HSET k t gpt\-4o`).script(`
 		FT.SEARCH i $w NOCONTENT PARAMS 2 w gpt\-4o => [1 k]
