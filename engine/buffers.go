@@ -63,8 +63,8 @@ func (c *Conn) room() []byte {
 	if len(c.in) == cap(c.in) {
 		size := max(c.inputSize(len(c.in)), growFirst)
 		var to []byte
-		if size > areaFrom && c.inArea == nil {
-			if a := newArea(0); a != nil {
+		if (size > areaFrom || c.inputIsScarce()) && c.inArea == nil {
+			if a := newArea(areaFrom); a != nil { // a huge page would exceed a small reservation
 				to = append(a.all[:0], c.in...)
 				c.inArea = a
 			}
@@ -217,6 +217,9 @@ func (c *Conn) setOut(b []byte, sent int) {
 
 // drop frees both buffers.
 func (c *Conn) drop() {
+	if c.input != nil {
+		c.releaseInput()
+	}
 	if c.in != nil {
 		c.setIn(nil)
 	}

@@ -23,6 +23,7 @@ const (
 	flagStopping                     // the server shuts down: close when nothing is pending
 	flagWaits                        // o: its replies are held back by the gate
 	flagOutlasts                     // o: Outlast was called
+	flagInput                        // o: flagAwait is for the memory to read a request
 )
 
 // flagsBlocked are those under which no request of the connection is run.
@@ -80,6 +81,7 @@ type Conn struct {
 	inExempt  int64      // bytes of in that do not count; see ExemptInput
 	outHeld   int64      // bytes accounted for out
 	reply     *heldReply // the reservation of a large reply in out, else nil
+	input     *heldInput // the reservation of a large request in in, else nil
 	limits    *Limits    // own limits, nil: the server's
 	tookAt    int64      // when the client last took some of the pending output, or it began; 0: none is pending
 	softSince int64      // since when the soft limit is exceeded, 0 not

@@ -17,6 +17,7 @@ import (
 	"github.com/puzpuzpuz/xsync/v3"
 
 	"github.com/cachesrv/cachesrv/core"
+	"github.com/cachesrv/cachesrv/engine/internal/budget"
 	"github.com/cachesrv/cachesrv/engine/internal/buffer"
 )
 
@@ -60,6 +61,8 @@ type Server struct {
 	stopping  bool
 	backend   backend
 	done      chan struct{} // closed when everything has ended
+
+	working atomic.Pointer[budget.Budget] // see SetWorkingMemory
 }
 
 // backend is how connections are run: epoll loops, or goroutines over net.Conn.

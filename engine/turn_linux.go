@@ -8,6 +8,8 @@ import (
 	"runtime"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/cachesrv/cachesrv/engine/internal/budget"
 )
 
 // flushesPerTurn is how often one connection may fill the reply buffer before the others get their turn.
@@ -98,6 +100,9 @@ func (t *thread) read(l *loop, c *Conn) bool {
 	var room, loan []byte
 	kept := len(c.in)
 	ahead := c.barred() // its requests wait
+	if max(c.want, c.expected) > budget.Free && !ahead && !c.mayRead() {
+		return true
+	}
 	inPlace := ahead || kept > readBuffer/2 || c.want > readBuffer || kept >= growFirst && c.want > kept && c.want <= cap(c.in)
 	if size := c.loanSize(); size > 0 && !ahead {
 		loan = append(c.srv.pool.Get(size), c.in...)
@@ -126,7 +131,7 @@ func (t *thread) read(l *loop, c *Conn) bool {
 		if c.want == 0 && (n <= readBuffer || n == len(room)) {
 			c.expected = 0 // if this is a large request after all, feed finds out
 		}
-		return t.feed(l, c, t.settleLoan(c, loan[:kept+n]))
+		return t.feedLarge(l, c, t.settleLoan(c, loan[:kept+n]))
 	case !inPlace:
 		return t.feed(l, c, t.buf[:kept+n])
 	}
@@ -135,7 +140,15 @@ func (t *thread) read(l *loop, c *Conn) bool {
 		c.unfed = true
 		return true
 	}
-	return t.feed(l, c, c.in)
+	return t.feedLarge(l, c, c.in)
+}
+
+// feedLarge is feed for input that may have a reservation.
+func (t *thread) feedLarge(l *loop, c *Conn, in []byte) bool {
+	if c.input != nil && len(in) >= c.want {
+		c.releaseInput()
+	}
+	return t.feed(l, c, in)
 }
 
 // receive reads into room and sets c.more. It returns 0 with an error, which is io.EOF at the end of the input, or

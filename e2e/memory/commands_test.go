@@ -159,6 +159,48 @@ func TestConcurrentCommandsStayInTheContainer(t *testing.T) {
 	}
 }
 
+// Requests that are still arriving take turns too.
+func TestLargeRequestsStayInTheContainer(t *testing.T) {
+	value := strings.Repeat("v", 4*mb)
+	for _, e := range []struct {
+		name, request, reply string
+		start                func(testing.TB, ...string) *harness.Server
+		args                 []string
+	}{
+		{"redis", harness.Command("set", "k", value), "+OK\r\n", harness.Redis, []string{"--save="}},
+		{"memcached", fmt.Sprintf("set k 0 0 %d\r\n%s\r\n", len(value), value), "STORED\r\n", harness.Memcached, []string{"--item-size-max=8mb"}},
+	} {
+		t.Run(e.name, func(t *testing.T) {
+			s := e.start(t, append(e.args, fmt.Sprint("--maxmemory=", commandsMaxmemory))...)
+			conns := make([]*harness.Conn, clients)
+			for i := range conns {
+				conns[i] = s.Dial(t)
+				conns[i].Ask(e.request, e.reply)
+			}
+			forgetPeak(t, s)
+			before := peak(t, s)
+			var senders sync.WaitGroup
+			for _, c := range conns {
+				senders.Go(func() {
+					_ = c.SetWriteDeadline(time.Now().Add(harness.Patience))
+					if _, err := io.WriteString(c, e.request); err != nil {
+						t.Error(err)
+					}
+				})
+			}
+			senders.Wait()
+			for _, c := range conns {
+				c.Expect(e.reply)
+			}
+			if grown := peak(t, s) - before; grown > commandsContainer-commandsMaxmemory {
+				t.Errorf("%d requests of 4 MB took %d MB", clients, grown/mb)
+			} else {
+				t.Logf("they took %d MB", grown/mb)
+			}
+		})
+	}
+}
+
 func TestRefusedRangeTakesNoMemory(t *testing.T) {
 	s := harness.Redis(t, "--save=", "--maxmemory=24mb")
 	c := s.Dial(t)

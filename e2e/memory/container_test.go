@@ -64,7 +64,11 @@ func (c *container) start(t *testing.T, limit int, args ...string) *harness.Serv
 // staysWithin fails if the server would have been killed.
 func staysWithin(t *testing.T, name string, s *harness.Server, limit int) {
 	t.Helper()
-	most := peak(t, s)
+	peakWithin(t, name, s, peak(t, s), limit)
+}
+
+func peakWithin(t *testing.T, name string, s *harness.Server, most int64, limit int) {
+	t.Helper()
 	t.Logf("%s: peak of %d MB in %d MB", name, most/mb, limit/mb)
 	if most >= int64(limit) {
 		t.Errorf("%s exceeded its container:\n%s", name, s.Output())

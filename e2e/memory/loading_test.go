@@ -121,12 +121,14 @@ func TestStoredDataInASmallerContainer(t *testing.T) {
 			}
 			stopServer(t, s)
 
-			s = c.start(t, tight, flag)
+			s = c.launch(t, tight, flag)
+			most := watchPeak(t, s)
+			s.AwaitReady(t)
 			if n := keysOf(t, s); n < keys/3 || n > keys*3/4 || !strings.Contains(s.Output(), evicted) {
 				t.Errorf("%d of %d keys are left:\n%s", n, keys, s.Output())
 			}
 			if !inFile {
-				staysWithin(t, "loading", s, tight)
+				peakWithin(t, "loading", s, most(), tight)
 			} else if held := s.Memory(t); held >= tight { // all pages were in memory before the start
 				t.Errorf("the server holds %d MB", held/mb)
 			}
@@ -225,7 +227,9 @@ func TestEvictionWhileLoadingEndsTheReplicationHistory(t *testing.T) {
 	harness.CaughtUp(t, primary, replica)
 	stopServer(t, replica)
 
-	replica = b.start(t, tight, follow) // it must not continue with a part of the keys
+	replica = b.launch(t, tight, follow) // it must not continue with a part of the keys
+	most := watchPeak(t, replica)
+	replica.AwaitReady(t)
 	harness.Eventually(t, harness.Patience, "the replica reports that the data does not fit", func() (bool, string) {
 		info := replica.Dial(t).Do("INFO", "all").Str
 		return bothSizes.MatchString(info), info
@@ -233,7 +237,7 @@ func TestEvictionWhileLoadingEndsTheReplicationHistory(t *testing.T) {
 	if n := primary.Info("sync_partial_ok"); n != "0" {
 		t.Errorf("%s partial resyncs", n)
 	}
-	staysWithin(t, "replica", replica, tight)
+	peakWithin(t, "replica", replica, most(), tight)
 	stopServer(t, replica)
 
 	replica = b.start(t, roomy, follow)

@@ -108,6 +108,7 @@ func (e *Engine) Name() string { return "memcached" }
 // Attach tells the engine which server runs it. Call it before the server listens.
 func (e *Engine) Attach(s *engine.Server) {
 	e.server.Store(s)
+	s.SetWorkingMemory(&e.working)
 	all := engine.Limits{
 		QueryMax: e.conf.Int("item-size-max") + 1<<20, // an item and its line
 		PauseAt:  1 << 20,                             // as the original: no reading while replies wait

@@ -11,8 +11,9 @@ import (
 // itemOverhead is an upper estimate of what the store adds to a key and its value.
 const itemOverhead = 64
 
-// largeOverwrite is the size from which it is worth a lookup to evict only for the growth of an item.
-const largeOverwrite = 1024
+// largeOverwrite is the size from which only the growth of an item needs room. A smaller one needs all of its size, as
+// in memcached, and evicts little for it.
+const largeOverwrite = 64 << 10
 
 // makeRoom makes room for what the request may add to its key. Without room, what stores is turned away; handlers that make an item or
 // a longer number only now and then ask x.full. Nothing is locked.

@@ -202,6 +202,7 @@ func (e *Engine) SetFiles(files vfs.FS) {
 // Attach gives the engine the server that runs it. Call it before Listen.
 func (e *Engine) Attach(s *engine.Server) {
 	e.server.Store(s)
+	s.SetWorkingMemory(&e.shared.Working)
 	e.limitClients()
 	e.insight.Start(e.log)
 	e.slow.out.Start(e.log)

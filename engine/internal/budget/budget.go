@@ -126,6 +126,11 @@ func (b *Budget) unlockAndResume() {
 	}
 }
 
+func (b *Budget) enqueue(r *Reservation, resume func()) {
+	b.waits++
+	r.resume, r.since, r.queued = resume, time.Now(), b.queue.PushBack(r)
+}
+
 func (b *Budget) dequeue(r *Reservation) {
 	if r.queued != nil {
 		b.queue.Remove(r.queued)

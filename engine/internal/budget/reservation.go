@@ -145,8 +145,15 @@ func (r *Reservation) Wait(resume func()) {
 	b.mu.Lock()
 	defer b.unlockAndResume()
 	r.clear()
-	b.waits++
-	r.resume, r.since, r.queued = resume, time.Now(), b.queue.PushBack(r)
+	b.enqueue(r, resume)
+}
+
+// WaitHolding is Wait for a caller that cannot drop what it has: r keeps its bytes. The first waiter can always get the
+// turn, so that causes no deadlock.
+func (r *Reservation) WaitHolding(resume func()) {
+	r.b.mu.Lock()
+	defer r.b.unlockAndResume()
+	r.b.enqueue(r, resume)
 }
 
 // Resuming wraps the function that resumes a request which keeps r while it waits for something else. As after Wait, the

@@ -62,6 +62,9 @@ func Of(conn *engine.Conn) Reason {
 	if !conn.Suspended() {
 		return None
 	}
+	if conn.AwaitsInputMemory() {
+		return WorkingMemory
+	}
 	if s, ok := conn.Session().(Session); ok {
 		return Reason(s.Suspension().last.Load())
 	}
