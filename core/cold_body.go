@@ -43,7 +43,7 @@ func rootBytes(t Type) int {
 func (s *Store) inflate(t Type, flat []byte) []byte {
 	var body Body
 	hash := (&Tx{s: s}).Hash
-	ok := false
+	var ok bool
 	switch t {
 	case List:
 		d, built := deque.Inflate(s.mem, flat)

@@ -289,7 +289,7 @@ func (r *logLoader) cutOff(f vfs.File, path string, size int64, last bool) error
 	case !errors.Is(err, io.ErrUnexpectedEOF):
 		return nil
 	case !last:
-		return fmt.Errorf("Bad file format reading the append only file: %w", err)
+		return fmt.Errorf("Bad file format reading the append only file: %w", err) //nolint:staticcheck // redis-server's message
 	case !r.a.e.settings.Bool("aof-load-truncated"):
 		//nolint:staticcheck // begins as redis-server's message does
 		return fmt.Errorf("Unexpected end of file reading the append only file: %w. Truncate it with cachesrv check aof --fix %s, or start with aof-load-truncated yes", err, path)
@@ -376,7 +376,7 @@ func (v *verified) wait(end int64) (safe int64, over bool) {
 func (r *logLoader) step(reader *aof.Reader) error {
 	defer r.to.Rest()
 	for {
-		if err := r.batch.gather(reader); err == io.EOF {
+		if err := r.batch.gather(reader); err == io.EOF { //nolint:errorlint // a wrapped EOF is a failure, not the end of the file
 			return nil
 		} else if err != nil {
 			return err

@@ -77,9 +77,10 @@ func Parse(wkt string, spherical bool) (*Shape, error) {
 func cutGroup(text string) (inside, rest string, ok bool) {
 	text = strings.TrimSpace(text)
 	for i, depth := 0, 0; i < len(text) && text[0] == '('; i++ {
-		if text[i] == '(' {
+		switch text[i] {
+		case '(':
 			depth++
-		} else if text[i] == ')' {
+		case ')':
 			if depth--; depth == 0 {
 				return text[1:i], strings.TrimSpace(text[i+1:]), true
 			}

@@ -379,7 +379,7 @@ func cmdSSCAN(c *command.Context) error {
 	if sc.Err != nil {
 		return sc.Err
 	}
-	if err := c.ReserveReply(s.Share(min(int(o.Count), s.Len()), s.Len())); err != nil {
+	if err := c.ReserveReply(s.Share(min(o.Count, s.Len()), s.Len())); err != nil {
 		return err
 	}
 	n, mark := 0, len(c.W.Out)

@@ -381,7 +381,7 @@ func (r *multiRequest) reserveGroups(c *command.Context, groups map[string][]*ha
 
 // mostSamples bounds the length of the result for one series, without EMPTY.
 func (r *multiRequest) mostSamples(h *handle) int64 {
-	return min(int64(h.Count()), max(r.To-r.From, 0)/max(r.Duration, 1)) + 2
+	return min(h.Count(), max(r.To-r.From, 0)/max(r.Duration, 1)) + 2
 }
 
 // each passes the result for one series to yield, in batches, until it returns false.

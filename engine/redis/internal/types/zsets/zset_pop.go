@@ -297,7 +297,7 @@ func cmdZSCAN(c *command.Context) error {
 	if s.Err != nil {
 		return s.Err
 	}
-	if err := c.ReserveReply(z.Share(min(int(o.Count), z.Len()), z.Len())); err != nil {
+	if err := c.ReserveReply(z.Share(min(o.Count, z.Len()), z.Len())); err != nil {
 		return err
 	}
 	n, mark := 0, len(c.W.Out)
