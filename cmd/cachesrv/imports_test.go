@@ -97,10 +97,11 @@ var redisLayers = map[string][]string{
 	"clusternode": {"command", "memwait", "snapshot", "replication", "types/generic"},
 
 	"search/text":      {},
-	"search/query":     {"search/text"},
+	"search/shape":     {},
+	"search/query":     {"search/text", "search/shape"},
 	"search/expr":      {"search/text"},
 	"search/aggregate": {"search/expr"},
-	"search/index":     {"search/text", "search/query", "search/expr", "vector"},
+	"search/index":     {"search/text", "search/query", "search/expr", "search/shape", "vector"},
 }
 
 func TestRedisLayers(t *testing.T) {

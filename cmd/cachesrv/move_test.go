@@ -4,8 +4,11 @@ package main
 
 import (
 	"net"
+	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/cachesrv/cachesrv/e2e/harness"
 )
 
 func TestTheAddressChanges(t *testing.T) {
@@ -37,7 +40,7 @@ func TestTheAddressChanges(t *testing.T) {
 }
 
 func TestAnAddressThatOthersKnowStays(t *testing.T) {
-	port := freePort(t)
+	port := strconv.Itoa(harness.FreeNodePort(t)) // with its control port
 	running(t, program(t, "redis-server", "--port", port, "--bind", "127.0.0.1", "--cluster-enabled", "yes"))
 	got := send(t, port, "CONFIG SET port "+freePort(t), "CONFIG SET port "+port)
 	if !strings.Contains(got[0], "requires a restart: other cluster nodes depend on this node's address") || got[1] != "+OK" {

@@ -51,7 +51,7 @@ func TestACLCat(t *testing.T) {
 	c := newRig(t, core.Options{}).client()
 	count, last := 21, bulk("transaction")+bulk("scripting")
 	for _, family := range families() {
-		if family.Category != "" {
+		if family.Category != "" && !strings.Contains(last, bulk(family.Category)) { // families may share one
 			count, last = count+1, last+bulk(family.Category)
 		}
 	}

@@ -203,6 +203,7 @@ var quietChanges = map[string]string{
 	"cachesrv|prefix-done": "no keys", "cachesrv|events": "no keys", "cachesrv|event-added": "only replayed", "cachesrv|event-done": "no keys",
 	"ft.create": "no keys", "ft._createifnx": "no keys", "ft.alter": "no keys", "ft._alterifnx": "no keys", "ft.aliasadd": "no keys",
 	"ft._aliasaddifnx": "no keys", "ft.aliasupdate": "no keys", "ft.aliasdel": "no keys", "ft._aliasdelifx": "no keys",
+	"ft.synupdate": "no keys", "ft._syndel": "no keys", "ft.dictadd": "no keys", "ft.dictdel": "no keys",
 }
 
 // Every command that changes something announces a key of it.

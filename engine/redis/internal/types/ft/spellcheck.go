@@ -109,11 +109,30 @@ func (r *request) spellShard(e *entry, s *spellCheck) (part spellings, err error
 	e.touch()
 	s.renewDeadline()
 	visible := index.Request{Now: r.Tx.Now(), Deadline: s.deadline, Visible: r.visibility(), Reserve: r.Reserve}
-	if r.outside(func() { part.Words, err = e.index.Spellings(s.plan, s.distance, visible) }); errors.Is(err, index.ErrTimeout) {
+	r.outside(func() {
+		if part.Words, err = e.index.Spellings(s.plan, s.distance, visible); err == nil {
+			part.Documents, err = countDocuments(e, visible)
+		}
+	})
+	if errors.Is(err, index.ErrTimeout) {
 		err = errTimeout
 	}
-	part.Documents = e.index.Stats().Documents
 	return part, err
+}
+
+// countDocuments leaves out the keys of other users, and those of slots that a shard imports or has given away.
+func countDocuments(e *entry, visible index.Request) (int64, error) {
+	if visible.Visible == nil {
+		return e.index.Stats().Documents, nil
+	}
+	all := queryArguments{text: "*", options: index.Options{Dialect: 2, Slop: -1}}
+	if err := all.compile(e.def); err != nil {
+		return 0, err
+	}
+	run := e.index.Match(all.plan, visible)
+	defer run.Close()
+	n, err := run.Count()
+	return int64(n), err
 }
 
 // correct merges the answers of the shards with the dictionaries.
