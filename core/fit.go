@@ -21,6 +21,7 @@ type OversizeError struct {
 	Needs     int64 // bytes
 	Partial   bool  // Needs covers only what was loaded
 	Container int64
+	Limit     int64  // of the data in that container
 	Why       string // why eviction does not help
 }
 
@@ -30,13 +31,14 @@ func (e *OversizeError) Error() string {
 		about = "more than"
 	}
 	return fmt.Sprintf("the dataset needs %s %d MB, but the container's memory limit of %d MB leaves %d MB for data, and %s",
-		about, e.Needs>>20, e.Container>>20, DataLimit(e.Container)>>20, e.Why)
+		about, e.Needs>>20, e.Container>>20, e.Limit>>20, e.Why)
 }
 
 // A Fitter watches one loading. It does nothing while the data fits the container, even above the store's limit. Once
 // the data does not fit, it evicts down to that limit for the rest of the loading. A nil Fitter does nothing.
 type Fitter struct {
 	s       *Store
+	limit   int64  // of dataBytes
 	refusal string // why nothing may be evicted, whatever the policy; "" if the policy decides
 
 	announced atomic.Int64 // see Announce
@@ -48,12 +50,20 @@ type Fitter struct {
 	lost    nameFilter // of the evicted keys; guarded by mu while several goroutines load
 }
 
-// NewFitter returns nil if the store has no container. With a refusal, which is the reason for the error, it never evicts.
+// runningReserve is what a server that has been running needs beyond one that starts: its connections, and the garbage
+// of earlier work.
+const runningReserve = 4 << 20
+
+// NewFitter returns nil if the store has no container. A refusal, which is the reason for the error, is for a full sync:
+// it never evicts, and leaves runningReserve free.
 func (s *Store) NewFitter(refusal string) *Fitter {
 	if s.container == 0 {
 		return nil
 	}
-	f := &Fitter{s: s, refusal: refusal}
+	f := &Fitter{s: s, refusal: refusal, limit: DataLimit(s.container)}
+	if refusal != "" {
+		f.limit -= min(runningReserve, s.container/16)
+	}
 	f.chooser.rand, f.chooser.chosen = rand.New(rand.NewPCG(s.seed[0], s.seed[1])), f.lose
 	return f
 }
@@ -92,7 +102,7 @@ func (f *Fitter) Fit(t *Tx) error {
 	if f == nil {
 		return nil
 	}
-	s, most := f.s, DataLimit(f.s.container)
+	s, most := f.s, f.limit
 	if f.evicted.Load() == 0 && s.dataBytes() <= most && !f.sparse() && !f.outrunsFreeing() {
 		return nil
 	}
@@ -141,7 +151,7 @@ func (f *Fitter) outrunsFreeing() bool {
 // sparse reports that the arena's pages are about to exceed the container, and have grown since the last compaction.
 func (f *Fitter) sparse() bool {
 	s := f.s
-	return s.mem.Mapped() > max(DataLimit(s.container)-s.derived.Load(), f.packed.Load())+s.container/64
+	return s.mem.Mapped() > max(f.limit-s.derived.Load(), f.packed.Load())+s.container/64
 }
 
 // Finish returns the pages of evicted keys to the system. Not to be called between Enter and Leave.
@@ -156,8 +166,8 @@ func (f *Fitter) Oversize(why string) error {
 	if f.refusal != "" {
 		why = f.refusal
 	}
-	loaded := max(f.s.dataBytes(), DataLimit(f.s.container))
-	return &OversizeError{Needs: max(loaded, f.announced.Load()), Partial: loaded > f.announced.Load(), Container: f.s.container, Why: why}
+	loaded := max(f.s.dataBytes(), f.limit)
+	return &OversizeError{Needs: max(loaded, f.announced.Load()), Partial: loaded > f.announced.Load(), Container: f.s.container, Limit: f.limit, Why: why}
 }
 
 func (s *Store) whyNotEvicted() string {
@@ -220,7 +230,7 @@ func (s *Store) checkRestored(m *memoryFile) error {
 	if s.Evicts() && (!s.evictor.current().Volatile() || s.dataBytes()-s.expiringBytes() <= DataLimit(s.container)) {
 		return nil
 	}
-	return &OversizeError{Needs: s.dataBytes(), Container: s.container, Why: s.whyNotEvicted()}
+	return &OversizeError{Needs: s.dataBytes(), Container: s.container, Limit: DataLimit(s.container), Why: s.whyNotEvicted()}
 }
 
 // expiringBytes sums up the items with a TTL, in a store that is not in use yet.
