@@ -155,7 +155,11 @@ func TestOverwriteCountsByItsGrowth(t *testing.T) {
 		{`json.set a:k $ "VALUE"`, `json.set a:k $ "VALUE"`}, {`json.set a:k $ {"f":"VALUE"}`, `json.set a:k $.f "VALUE"`},
 		{`json.set a:k $ {"f":"VALUE"}`, `json.mset a:k $.f "VALUE"`},
 	} {
-		for _, limit := range []string{"reject", "evict", "noeviction", "allkeys-lru"} {
+		limits := []string{"reject", "evict", "noeviction", "allkeys-lru"}
+		if name := strings.Fields(write[1])[0]; name == "copy" || name == "bitop" || name == "json.mset" || strings.HasSuffix(name, "store") {
+			limits = limits[:2] // they make room for their whole result first; see TestLimitHoldsWhateverIsDerived
+		}
+		for _, limit := range limits {
 			t.Run(write[1]+"/"+limit, func(t *testing.T) {
 				r.store.SetMaxMemory(0)
 				c.runAll("flushall sync; cachesrv quota del a")

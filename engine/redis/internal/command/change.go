@@ -29,8 +29,5 @@ func (c *Context) Room(n int64) error {
 	if c.Tx.Fits(n) {
 		return nil
 	}
-	if n -= (Writing{Context: c, Cmd: c.Cmd, Locked: true}).Freed(); c.Tx.Fits(n) {
-		return nil
-	}
-	return c.Host.NeedRoom(max(n, 0))
+	return c.Host.NeedRoom(n) // all of it: the result is built while the value that it replaces still exists
 }
