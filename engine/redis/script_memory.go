@@ -60,9 +60,9 @@ func (r *runner) reserve(total int64) {
 	}
 	r.reserved = total
 	paused, since := r.timer != nil && r.timer.Stop(), time.Now()
-	r.scripting.reserving.Add(1)
+	r.reserving.Add(1)
 	c.reserveAtomic(total)
-	r.scripting.reserving.Add(-1)
+	r.reserving.Add(-1)
 	if r.waited += time.Since(since); paused {
 		r.timer.Reset(time.Duration(r.threshold.Int())*time.Millisecond + r.waited - time.Since(r.began))
 	}
@@ -71,7 +71,7 @@ func (r *runner) reserve(total int64) {
 // awaitTurn postpones a script while another one waits for working memory. That one holds what it has allocated so far,
 // so any number of them would add up.
 func (r *runner) awaitTurn() error {
-	if r.scripting.reserving.Load() > 0 {
+	if r.reserving.Load() > 0 {
 		return r.c.AwaitWorkingTurn()
 	}
 	return r.c.AwaitTurn()
