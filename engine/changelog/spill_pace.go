@@ -14,6 +14,14 @@ const spillPatience = time.Second
 // SetMaxMemory scales the log's buffers with the server's memory limit, which may change. Call it before the first change.
 func (l *Log) SetMaxMemory(maxMemory func() int64) { l.ring.pool.MaxMemory = maxMemory }
 
+// ReaderAllowance is how far a reader that holds the stream should fall behind at most; 0 if there is ample memory.
+func (l *Log) ReaderAllowance() uint64 {
+	if allowance := l.ring.pool.Allowance(); allowance < buffer.MaxAllowance {
+		return uint64(allowance)
+	}
+	return 0
+}
+
 // lagLimit is how far the spill may be behind before changes wait for it; 0 if there is memory for spillMemory.
 func (s *Spill) lagLimit() uint64 {
 	r := &s.log.ring

@@ -47,7 +47,7 @@ type Hooks struct {
 // The states of a log.
 const (
 	good     int32 = iota
-	starting       // from Open without a file to Mend: nobody waits
+	starting       // from Open without a file to Mend: a reply waits only if its record would take too much memory
 	failing        // writing fails: no record is acknowledged
 	broken         // from a failed Sync to the next Mend: no record is acknowledged
 )
@@ -80,6 +80,8 @@ type Log struct {
 	took  atomic.Int64 // ns that the last one took; changed under disk
 
 	writing atomic.Int64 // since when a write runs, Unix ns; 0 none does
+
+	begunCut atomic.Bool // Cut has been called, so the change log keeps what is not written
 
 	cutAt atomic.Uint64 // what comes behind this position is for the next file; notCut: there is none. Changed under mu
 
@@ -131,7 +133,7 @@ var (
 )
 
 // Open makes a log that writes what changes brings from now on to file, which is its own; what is there behind size is cut. With nil it writes nothing before the first
-// Cut, and makes nobody wait before Mend. name is the file's, for Past.
+// Cut, and makes nobody wait for the disk before Mend, unless memory is short. name is the file's, for Past.
 func Open(changes *changelog.Log, file vfs.File, name string, size int64, policy Policy, hooks Hooks) (_ *Log, err error) {
 	l := &Log{changes: changes, hooks: hooks, most: mostPending, piece: mostAtOnce, step: placeStep, noted: -1, following: file != nil, file: file,
 		kick: make(chan struct{}, 1), write: make(chan struct{}, 1), quit: make(chan struct{})}
@@ -229,10 +231,13 @@ func (l *Log) Reach(pos uint64) Verdict {
 func (l *Log) reached(pos uint64) bool {
 	switch l.state.Load() {
 	case starting:
-		if l.in.Written() < pos {
-			wake(l.write)
+		written := l.in.Written()
+		if written >= pos {
+			return true
 		}
-		return true
+		wake(l.write)
+		most := l.changes.ReaderAllowance()
+		return most == 0 || !l.begunCut.Load() || pos-written <= most
 	case broken:
 		return pos <= l.sure.Load()
 	}

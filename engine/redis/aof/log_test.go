@@ -379,6 +379,36 @@ func TestStarting(t *testing.T) {
 	}
 }
 
+// While the first rewrite runs, clients must not fill a small container with records that a slow disk has not taken.
+func TestStartingLogHoldsBackWritersWhenMemoryIsShort(t *testing.T) {
+	b := newBench(t, No)
+	b.log.Close()
+	changes := changelog.New()
+	changes.SetMaxMemory(func() int64 { return 32 << 20 })
+	l, err := Open(changes, nil, "", 0, No, b.log.hooks)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	b.log = l
+	large := func() uint64 {
+		changes.Command(0, [][]byte{make([]byte, 2<<20)})
+		return changes.End()
+	}
+	if v := l.Reach(large()); v != Pass {
+		t.Errorf("verdict %d before anything is kept", v)
+	}
+	l.disk.Lock() // the disk does not respond
+	l.Cut(b.file("2"), "2")
+	pos := large()
+	v := l.Reach(pos)
+	l.disk.Unlock()
+	if v != Wait {
+		t.Errorf("verdict %d with 2 MB pending", v)
+	}
+	b.passes(pos)
+}
+
 // TestTooMuchIsGivenUp: what cannot be written is not kept in memory for ever.
 func TestTooMuchIsGivenUp(t *testing.T) {
 	b := newBench(t, No)

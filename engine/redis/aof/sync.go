@@ -167,6 +167,7 @@ func (l *Log) Cut(next vfs.File, name string) {
 	if !l.following {
 		l.following = true
 		l.in.Hold()
+		l.begunCut.Store(true)
 	}
 	at, db := l.changes.Position()
 	l.next, l.nextName, l.cutDB = next, name, db
