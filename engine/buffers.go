@@ -78,6 +78,9 @@ func (c *Conn) room() []byte {
 	if c.want >= len(c.in)+growFirst { // stop behind this request: the start of the next one would have to be moved
 		end = min(c.want+wantSlack, len(c.in)+eagerMax)
 	}
+	if c.input != nil && !c.input.lapsed.Load() { // an area has room for more than mayRead has reserved
+		end = min(end, max(c.inputSize(len(c.in)), len(c.in)+growFirst))
+	}
 	return c.in[len(c.in):min(cap(c.in), end)]
 }
 

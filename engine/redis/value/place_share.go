@@ -2,8 +2,8 @@
 
 package value
 
-// Bytes returns the memory of the item, which is about the length of a reply with all of its elements.
-func (p *Place) Bytes() int64 {
+// ItemBytes returns the memory of the item, which is about the length of a reply with all of its elements.
+func (p *Place) ItemBytes() int64 {
 	if !p.it.Ok() {
 		return 0
 	}
@@ -16,5 +16,5 @@ func (p *Place) Share(n, total int) int64 {
 	if total == 0 {
 		return 0
 	}
-	return int64(n) * (p.Bytes()/int64(total) + framing)
+	return int64(n) * (p.ItemBytes()/int64(total) + framing)
 }

@@ -143,7 +143,7 @@ func cmdHGETALL(c *command.Context) error {
 	if err := openHash(c, &h, false); err != nil {
 		return err
 	}
-	if err := c.ReserveReply(h.Bytes()); err != nil {
+	if err := c.ReserveReply(h.ItemBytes()); err != nil {
 		return err
 	}
 	c.Mapping(h.Live())

@@ -166,7 +166,7 @@ func cmdSMEMBERS(c *command.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := c.ReserveReply(s.Bytes()); err != nil {
+	if err := c.ReserveReply(s.ItemBytes()); err != nil {
 		return err
 	}
 	c.Set(s.Len())
