@@ -1,5 +1,7 @@
 // Tests of what a write is charged with, in a quota and at the memory limit.
 
+//go:build linux
+
 package redis
 
 import (

@@ -1,5 +1,7 @@
 // Tests of scripts that compete for working memory.
 
+//go:build linux
+
 package redis
 
 import (

@@ -1,5 +1,7 @@
 // Tests of aggregations that wait for working memory.
 
+//go:build linux
+
 package redis
 
 import (

@@ -1,5 +1,7 @@
 // Tests of suspension: the reasons that are reported, and what a repeated request keeps.
 
+//go:build linux
+
 package redis
 
 import (

@@ -1,5 +1,7 @@
 // Tests that a user with a key pattern cannot reach other keys through commands that do not name them.
 
+//go:build linux
+
 package redis
 
 import (

@@ -1,5 +1,7 @@
 // Tests of waiting for working memory.
 
+//go:build linux
+
 package redis
 
 import (
