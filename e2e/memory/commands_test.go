@@ -206,10 +206,11 @@ func TestRefusedRangeTakesNoMemory(t *testing.T) {
 	c := s.Dial(t)
 	c.Do("ts.add", "t", "1", "1", "labels", "l", "v")
 	c.Do("ts.add", "t", "9000000000000000000", "1")
-	forgetPeak(t, s)
 	for _, request := range []string{"ts.range t - + aggregation sum 1 empty", "ts.mrange - + aggregation sum 1 empty filter l=v groupby l reduce sum"} {
-		if r := c.Do(strings.Fields(request)...); !r.IsError() || peak(t, s) > 24*mb {
-			t.Errorf("%s: %v, with a peak of %d MB", request, r, peak(t, s)/mb)
+		stop := watchPeak(t, s) // the server has only just started
+		r := c.Do(strings.Fields(request)...)
+		if most := stop(); !r.IsError() || most > 24*mb {
+			t.Errorf("%s: %v, with a peak of %d MB", request, r, most/mb)
 		}
 	}
 }

@@ -41,6 +41,8 @@ type replicas struct {
 	idleTimer *time.Timer // stops journaling after a period without replicas
 	closed    bool
 	acks      map[*engine.Conn]replicaAck // of the connected replicas
+
+	pieces buffer.Pool // of all full syncs, so that the idle buffers of failed ones do not add up
 }
 
 // replicaAck is the offset that a replica has acknowledged, with the name by which its group knows it.
@@ -82,7 +84,7 @@ const (
 	minBacklog, maxBacklog = 1 << 20, 16 << 20
 
 	// A connected replica may lag by an 8th of the memory limit, within bounds; beyond that it needs a full sync. As much
-	// again may wait in a syncBuffer. Both fit beside the items if the limit is 75% of the container.
+	// again may wait in a syncBuffer. In a small container it is less, so that both fit beside the items.
 	lagDivisor     = 8
 	minLag, maxLag = 8 << 20, 128 << 20
 )
@@ -101,13 +103,18 @@ func (r *replicas) lagLimit() int64 {
 	if limit == 0 {
 		return maxLag
 	}
-	return max(minLag, min(limit/lagDivisor, maxLag))
+	lag := max(minLag, min(limit/lagDivisor, maxLag))
+	if container := r.e.store.Container(); container > 0 { // a third each for the log, a syncBuffer, and their garbage
+		lag = min(lag, max((core.DataLimit(container)-limit)/3, minLag/2))
+	}
+	return lag
 }
 
 func (r *replicas) init(e *Engine) {
 	r.e, r.log, r.stop, r.acks = e, changelog.New(), make(chan struct{}), map[*engine.Conn]replicaAck{}
 	r.log.OnRelease(e.dropped)
 	r.log.SetMaxMemory(e.store.MaxMemory)
+	r.pieces.MaxMemory = e.store.MaxMemory
 	e.conf.OnChange("maxmemory", func(string) {
 		if r.log.Keeps() > 0 {
 			r.log.SetBacklog(backlogFor(e.conf.Int("maxmemory"))) // the store may not have the new limit yet
@@ -291,7 +298,7 @@ type syncBuffer struct {
 	tags *invalidation.Capture
 	most int64
 
-	pool buffer.Pool // of the pieces: one growing buffer would leave several times its size as garbage
+	pool *buffer.Pool // of the pieces: one growing buffer would leave several times its size as garbage
 
 	mu   sync.Mutex // guards the fields below
 	full [][]byte   // the pieces before out, oldest first
@@ -345,7 +352,7 @@ func (c *syncBuffer) take() (b []byte) {
 func (r *replicas) fullSync(conn *engine.Conn, wake func()) (reader *changelog.Reader, err error) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	defer cancel(nil)
-	c := &syncBuffer{most: r.lagLimit()}
+	c := &syncBuffer{most: r.lagLimit(), pool: &r.pieces}
 	var from uint64
 	snapshot, err := r.e.store.Snapshot(func() {
 		r.log.Reselect()

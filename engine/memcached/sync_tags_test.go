@@ -13,7 +13,7 @@ func TestFullSyncKeepsTheTagsOfColdItems(t *testing.T) {
 	c, _ := coldRig(t, "")
 	c.sendAll("tag a shop\r\ntag b shop\r\n")
 	e := c.r.e
-	buffer := &syncBuffer{most: 1 << 20}
+	buffer := &syncBuffer{most: 1 << 20, pool: &new(replicas).pieces}
 	snapshot, err := e.store.Snapshot(func() { buffer.begin(e) }, buffer.add)
 	if err != nil {
 		t.Fatal(err)
