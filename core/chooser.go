@@ -29,7 +29,7 @@ type chooser struct {
 	pause int64 // until when no larger samples are looked at, Unix ms
 	rand  *rand.Rand
 
-	chosen func(hash uint64) // is told of each victim; nil except in a Fitter
+	chosen func(hash uint64) // called for each victim; nil except in a Fitter
 
 	_ [64]byte // the next one lies in other cache lines
 }

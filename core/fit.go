@@ -106,7 +106,7 @@ func (f *Fitter) Fit(t *Tx) error {
 	if f.evicted.Load() == 0 && s.dataBytes() <= most && !f.sparse() && !f.outrunsFreeing() {
 		return nil
 	}
-	t.Leave() // Compact enters by itself
+	t.Leave() // Compact enters the store
 	defer t.Enter()
 	for f.outrunsFreeing() {
 		select {

@@ -15,7 +15,8 @@ func (s *Server) SetWorkingMemory(b *budget.Budget) { s.working.Store(b) }
 // AwaitsInputMemory reports that the connection is suspended because it may not read yet. Any goroutine may call it.
 func (c *Conn) AwaitsInputMemory() bool { return c.has(flagAwait) && c.has(flagInput) }
 
-// heldInput is the reservation of a request that is incomplete. Its connection's owner uses it, and the timer lapsed.
+// heldInput is the reservation of a request that is incomplete. It belongs to the connection's owner; the timer
+// only sets lapsed and shrinks the reservation.
 type heldInput struct {
 	reserved *budget.Reservation
 	timer    *time.Timer // nil until the reservation is granted

@@ -24,9 +24,8 @@ func (l *Log) ReaderAllowance() uint64 {
 
 // lagLimit is how far the spill may be behind before changes wait for it; 0 if there is memory for spillMemory.
 func (s *Spill) lagLimit() uint64 {
-	r := &s.log.ring
-	if allowance := r.pool.Allowance(); allowance < buffer.MaxAllowance {
-		return r.keep + uint64(allowance)/2
+	if allowance := s.log.ReaderAllowance(); allowance > 0 {
+		return s.log.ring.keep + allowance/2
 	}
 	return 0
 }

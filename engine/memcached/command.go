@@ -32,7 +32,7 @@ type rowFlag uint32
 
 const (
 	flagData      rowFlag = 1 << iota // needs the store although it has no key
-	flagKeys                          // retrieval: keys to the end of the line, each locked by itself
+	flagKeys                          // retrieval: keys to the end of the line, each locked separately
 	flagBody                          // a body of args[4] bytes (meta: of the word behind the key) and \r\n follows the line
 	flagGrows                         // may add memory: room is made before the lock
 	flagDeny                          // refused when no room can be made

@@ -126,7 +126,7 @@ func TestKilledWaiterLeavesTheQueue(t *testing.T) {
 	user.send("get", "string")
 	r.awaitReason(admin, "working-memory")
 	admin.expect(":1\r\n", "client", "kill", "type", "normal")
-	eventually(t, "nobody waits", func() bool { return r.e.shared.Working.Stats().Waiting == 0 })
+	eventually(t, "the wait queue is empty", func() bool { return r.e.shared.Working.Stats().Waiting == 0 })
 }
 
 // growAtomic reserves as a transaction does, and fails if another request keeps it waiting.

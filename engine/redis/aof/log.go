@@ -133,7 +133,7 @@ var (
 )
 
 // Open makes a log that writes what changes brings from now on to file, which is its own; what is there behind size is cut. With nil it writes nothing before the first
-// Cut, and makes nobody wait for the disk before Mend, unless memory is short. name is the file's, for Past.
+// Cut, and holds no reply for the disk before Mend, unless memory is short. name is the file's, for Past.
 func Open(changes *changelog.Log, file vfs.File, name string, size int64, policy Policy, hooks Hooks) (_ *Log, err error) {
 	l := &Log{changes: changes, hooks: hooks, most: mostPending, piece: mostAtOnce, step: placeStep, noted: -1, following: file != nil, file: file,
 		kick: make(chan struct{}, 1), write: make(chan struct{}, 1), quit: make(chan struct{})}

@@ -94,7 +94,7 @@ func inCluster(run func(Request) error) func(Request) error {
 	return func(c Request) error {
 		switch {
 		case c.node.On:
-		case c.client().FollowsRedirects() && c.Cmd.Flags&command.ChoosesReads != 0: // whoever follows -REDIRECT may say it without a cluster
+		case c.client().FollowsRedirects() && c.Cmd.Flags&command.ChoosesReads != 0: // a client that follows -REDIRECT may send it without a cluster
 		case c.node.Standalone.Load() && c.Cmd.Flags&command.Standalone != 0:
 			c.node.describe()
 		default:
